@@ -1,11 +1,13 @@
+import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
+import type { OperateOptions } from '../options.js'
 import { inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DoctorContext } from './context.js'
 
-export interface Check {
+export interface Check<Context = DoctorContext> {
   readonly name: string
   /** @throws any error that prevents the check */
-  readonly run: (context: DoctorContext) => Promise<Answer | readonly Answer[]>
+  readonly run: (context: Context) => Promise<Answer | readonly Answer[]>
 }
 
 /** What a check found. */
@@ -48,14 +50,33 @@ export const problem = (what: string, mend: string): Answer => ({ result: 'probl
 
 export const unknown = (what: string, mend?: string): Answer => ({ result: 'unknown', what, mend })
 
-export function sendMissedAdvice(): string {
-  return `then find and send what it missed with ${inlineCommand('verify --resend')}`
+/** For trouble that must not fail the outbox's check. */
+export function softenProblem<Found extends Answer>(found: Found): Found {
+  return found.result === 'problem' ? { ...found, result: 'ok', isWarning: true } : found
+}
+
+/** A command that needs the outbox. A foreign consumer's outbox is not in the stack that is being checked. */
+export function suggestOutboxCommand(words: string, isForeign: boolean = false): string {
+  return isForeign ? `${inlineCommand(words, {})} on the publisher's stack` : inlineCommand(words)
+}
+
+export function sendMissedAdvice(isForeign?: boolean): string {
+  return `then find and send what it missed with ${suggestOutboxCommand('verify --resend', isForeign)}`
 }
 
 /** The fix for a resource that was changed or deleted by hand. */
-export function undoManualChange({ stack }: OutboxResources): string {
+export function undoManualChange({ stack }: Pick<OutboxResources, 'stack'>): string {
   return (
     `find the manual change with \`cdk drift ${stack ?? '<stack>'}\` and change it back; ` +
     'see docs/operations.md#undo-a-manual-change'
   )
+}
+
+/** Says why a check could not run. */
+export function unanswered(error: unknown, options: OperateOptions): Answer {
+  if (!isDenied(error)) return unknown(errorLine(error, options))
+  const key = deniedKey(error)
+  if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)
+  const action = deniedAction(error) ?? 'the action behind this check'
+  return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
 }

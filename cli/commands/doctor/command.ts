@@ -17,7 +17,7 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   ).action(async (options: ConsumerOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
-    const { diagnose } = await import('./doctor.js')
+    const { diagnose, diagnoseConsumers } = await import('./doctor.js')
     const { doctorReport } = await import('./report.js')
     ended(
       await withOutbox(
@@ -30,7 +30,16 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
             options,
             terminal,
           ),
-        { usesKeys: false },
+        {
+          usesKeys: false,
+          withoutOutbox: (clients, stack) =>
+            runQuery(
+              { select: (feedback) => diagnoseConsumers(clients, stack, options, feedback) },
+              doctorReport,
+              options,
+              terminal,
+            ),
+        },
       ),
     )
   })

@@ -13,8 +13,9 @@ import type { Subscriber } from '../shared/aws/custom-bus.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
-import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
-import { type ConsumerRoute, findSubscribedRoutes } from '../shared/deployment/routes.js'
+import type { StackRoute } from '../shared/deployment/consumers-in-stack.js'
+import { type Account, createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
+import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import type { ReadFeedback } from '../shared/deployment/stack-events.js'
 import { readBacklog } from '../shared/rows/read-backlog.js'
 
@@ -30,8 +31,35 @@ export interface DoctorContext extends Deployment {
   readonly consumers: () => Promise<Consumers>
 }
 
-interface Consumers {
-  readonly routes: readonly ConsumerRoute[]
+/** The input of the checks that need no outbox. */
+export interface ConsumerContext<Route = ConsumerRoute> extends Account {
+  readonly options: ConsumerOptions
+  readonly clock: Clock
+  readonly consumers: () => Promise<Consumers<Route>>
+  /** Whether these consumers get another service's events. */
+  readonly isForeign?: boolean
+}
+
+export interface ForeignContext extends ConsumerContext<StackRoute> {
+  /** The names of the outbox's own consumers. A command prefers those to a foreign one with the same name. */
+  readonly ownNames: readonly string[]
+}
+
+export function createForeignContext(
+  account: Account,
+  found: FoundConsumers<StackRoute>,
+  options: ConsumerOptions,
+  ownNames: readonly string[] = [],
+): ForeignContext {
+  const consumers = once(async () => ({
+    routes: found.routes,
+    read: await readConsumers(account, found, options),
+  }))
+  return { ...account, options, clock: systemClock, consumers, isForeign: true, ownNames }
+}
+
+interface Consumers<Route = ConsumerRoute> {
+  readonly routes: readonly Route[]
   readonly read: readonly ReadConsumer[]
 }
 

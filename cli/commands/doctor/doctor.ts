@@ -1,14 +1,18 @@
-import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
+import { createConsumerScope } from '../shared/deployment/deployment.js'
+import { findProvenConsumers } from '../shared/deployment/find-consumers.js'
+import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
 import type { ReadFeedback } from '../shared/deployment/stack-events.js'
-import { type Answer, type Check, type Finding, unknown } from './check.js'
+import { type Check, type Finding, ok, softenProblem, unanswered } from './check.js'
 import { archiveBucket, archiveDelay } from './checks/archive.js'
 import { busPolicy, customBus, customBusPolicy, eventBus } from './checks/bus.js'
 import { connections } from './checks/connections.js'
 import { consumerMessages } from './checks/consumers.js'
 import { firingAlarms } from './checks/firing-alarms.js'
+import { FOREIGN_CHECKS } from './checks/foreign-consumers.js'
 import { functionEnvironments, sweepSchedule } from './checks/functions.js'
 import { guarantees, outboxAlarms } from './checks/guarantees.js'
 import { inboxesFirst, leftBehind } from './checks/left-behind.js'
@@ -31,10 +35,11 @@ import {
   tableStream,
   tableTtl,
 } from './checks/table.js'
-import { type DoctorContext, doctorContextOf } from './context.js'
+import { createForeignContext, type DoctorContext, doctorContextOf } from './context.js'
 
 export interface Diagnosis {
-  readonly outbox: string
+  /** Null for a stack that has only consumers. */
+  readonly outbox: string | null
   /** Whether no check found a problem. */
   readonly ok: boolean
   readonly findings: readonly Finding[]
@@ -47,12 +52,53 @@ export async function diagnose(
   options: OperateOptions,
   feedback: ReadFeedback,
 ): Promise<Diagnosis> {
-  const findings = await examine(CHECKS, await doctorContextOf(clients, outbox, options, feedback), options)
-  return {
-    outbox: outbox.name,
-    ok: findings.every(({ result }) => result !== 'problem'),
-    findings: inboxesFirst(findings),
-  }
+  const context = await doctorContextOf(clients, outbox, options, feedback)
+  const own = await examine(CHECKS, context, options)
+  // These checks look beyond the outbox's consumers, so they may already have reported a foreign one.
+  const reported = own.filter(({ check }) =>
+    [firingAlarms, subscriberStates, connections].some(({ name }) => name === check),
+  )
+  const foreign = (await examineForeign(context)).filter(
+    ({ what }) => !reported.some((one) => one.what.startsWith(what)),
+  )
+  const all = [...own, ...foreign.map(softenProblem)]
+  return summarize(
+    outbox.name,
+    inboxesFirst(CHECKS.flatMap(({ name }) => all.filter(({ check }) => check === name))),
+  )
+}
+
+async function examineForeign(context: DoctorContext): Promise<Finding[]> {
+  const { options } = context
+  // The check `consumers` says why the search failed.
+  const search = await findProvenConsumers(context, options).catch(() => undefined)
+  if (search === undefined) return []
+  const found = await findForeignConsumers(context, search, options)
+  if (found.routes.length + found.unread.length === 0) return []
+  const ownNames = search.routes.map(({ name }) => name)
+  return examine(FOREIGN_CHECKS, createForeignContext(context, found, options, ownNames), options)
+}
+
+/** Checks a stack that has only consumers. @throws the SDK's error */
+export async function diagnoseConsumers(
+  clients: AwsClients,
+  stack: string,
+  options: OperateOptions,
+  feedback: ReadFeedback,
+): Promise<Diagnosis> {
+  const scope = createConsumerScope(clients, stack, feedback)
+  const context = createForeignContext(scope, await findConsumersInStack(scope, stack), options)
+  const extent = ok(
+    `${stack} has no outbox, so only its consumers are checked, and not what its deployments left behind`,
+  )
+  return summarize(null, [
+    { check: 'stack', ...extent },
+    ...(await examine(FOREIGN_CHECKS, context, options)),
+  ])
+}
+
+function summarize(outbox: string | null, findings: readonly Finding[]): Diagnosis {
+  return { outbox, ok: findings.every(({ result }) => result !== 'problem'), findings }
 }
 
 /** After the alarms, they are ordered along an event's path through the outbox. */
@@ -101,9 +147,9 @@ export const CHECKS: readonly Check[] = [
 ]
 
 /** Runs the checks in order. A check that cannot run does not stop the others. */
-export async function examine(
-  checks: readonly Check[],
-  context: DoctorContext,
+export async function examine<Context>(
+  checks: readonly Check<Context>[],
+  context: Context,
   options: OperateOptions,
 ): Promise<Finding[]> {
   const findings: Finding[] = []
@@ -112,12 +158,4 @@ export async function examine(
     for (const answer of [answers].flat()) findings.push({ check: name, ...answer })
   }
   return findings
-}
-
-function unanswered(error: unknown, options: OperateOptions): Answer {
-  if (!isDenied(error)) return unknown(errorLine(error, options))
-  const key = deniedKey(error)
-  if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)
-  const action = deniedAction(error) ?? 'the action behind this check'
-  return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
 }

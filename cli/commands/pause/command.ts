@@ -3,6 +3,7 @@ import { systemClock } from '../../../lib/util/clock.js'
 import { stackArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { consumerUsageError, withOperateOptions } from '../options.js'
+import type { Scope } from '../shared/deployment/deployment.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import type { PauseOptions } from './options.js'
 
@@ -43,19 +44,14 @@ function withAction(
     const { withOutbox } = await import('../shared/with-outbox.js')
     const { pauseOrResume } = await import('./pause.js')
     const { PAUSE_PRINTER } = await import('./report.js')
+    const { createConsumerScope, createDeployment } = await import('../shared/deployment/deployment.js')
+    const run = (scope: Scope): Promise<ExitCode> =>
+      runChange(pauseOrResume(goal, scope, options, systemClock), PAUSE_PRINTER, options, terminal)
     ended(
-      await withOutbox(
-        options,
-        terminal,
-        (clients, outbox) =>
-          runChange(
-            pauseOrResume(goal, clients, outbox, options, systemClock),
-            PAUSE_PRINTER,
-            options,
-            terminal,
-          ),
-        { usesKeys: false },
-      ),
+      await withOutbox(options, terminal, (clients, outbox) => run(createDeployment(clients, outbox)), {
+        usesKeys: false,
+        withoutOutbox: (clients, stack) => run(createConsumerScope(clients, stack)),
+      }),
     )
   })
 }

@@ -3,17 +3,17 @@ import type { Clock } from '../../../lib/util/clock.js'
 import { CliError, deniedAction } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
 import type { AwsClients } from '../shared/aws/clients.js'
-import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { OnlyConsumers } from '../shared/aws/find-outbox.js'
 import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
 import { consumerStatuses } from '../shared/consumers/consumer-status.js'
-import { explainReadError } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { createDeployment } from '../shared/deployment/deployment.js'
-import { namedConsumer } from '../shared/deployment/find-consumers.js'
+import type { Scope } from '../shared/deployment/deployment.js'
+import { findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
 import { ageText } from '../text.js'
 import type { PauseOptions } from './options.js'
 import type { Goal, Switch, SwitchState } from './switches.js'
-import { consumerTarget, deliveryTarget, type Limits } from './targets.js'
+import { consumerTarget, deliveryTarget, type Limits, type Target } from './targets.js'
 
 export interface Part extends Switch {
   /** As it was last seen. */
@@ -24,12 +24,15 @@ export interface Part extends Switch {
 
 export interface Plan {
   readonly goal: Goal
-  readonly outbox: string
+  /** Null in a stack that has only consumers. */
+  readonly outbox: string | null
   /** Null for the outbox's delivery. */
   readonly consumer: string | null
+  /** Whether the consumer gets another service's events. */
+  readonly isForeign?: boolean
   /** In the order in which they are switched. */
   readonly parts: readonly Part[]
-  readonly otherReaders: readonly string[]
+  readonly otherReaders: Target['otherReaders']
   readonly otherMappings?: readonly string[]
   /** Only for a pause. */
   readonly limits?: Limits
@@ -46,31 +49,40 @@ export interface Outcome {
 /** Brings each part to the goal, one after the other. It stores nothing, so another run continues an unfinished one. */
 export function pauseOrResume(
   goal: Goal,
-  clients: AwsClients,
-  outbox: OutboxResources,
+  scope: Scope,
   options: PauseOptions,
   clock: Clock,
 ): Operation<Plan, Outcome> {
   const { consumer = null } = options
-  const why = (error: unknown): string =>
-    explainReadError(
-      error,
-      options,
-      `outbox.grantOperate(role)\` and \`${consumer === null ? 'outbox' : 'consumer'}.grantPause`,
-    )
+  const { clients, outbox } = scope
+  const grants = [
+    ...(outbox ? ['outbox.grantOperate'] : []),
+    `${consumer === null ? 'outbox' : 'consumer'}.grantPause`,
+  ]
+  const why = (error: unknown): string => explainReadError(error, options, grants.join('(role)` and `'))
+  const findTarget = (named: Consumer | undefined): Promise<Target> => {
+    if (named !== undefined) return consumerTarget(clients, named)
+    if (scope.outbox === undefined) throw new OnlyConsumers(scope.stackName)
+    return deliveryTarget(clients, scope.outbox, goal)
+  }
   const select = async (): Promise<Plan> => {
-    const deployment = createDeployment(clients, outbox)
-    const named = consumer === null ? undefined : await namedConsumer(deployment, consumer, options)
-    const { switches, limits, ...others } =
-      named === undefined ? await deliveryTarget(clients, outbox, goal) : await consumerTarget(clients, named)
+    const named = consumer === null ? undefined : await findOwnOrForeign(scope, consumer, options)
+    const { switches, limits, ...others } = await findTarget(named)
     const parts: Part[] = []
     for (const one of goal === 'paused' ? switches : switches.toReversed())
       parts.push({ ...one, state: await one.read(), isChanged: false })
-    const plan = { goal, outbox: outbox.name, consumer, parts, ...others }
+    const plan = {
+      goal,
+      outbox: outbox?.name ?? null,
+      consumer,
+      isForeign: named?.foreignStack !== undefined,
+      parts,
+      ...others,
+    }
     if (goal === 'paused') return { ...plan, limits: await limits(clock.now()) }
-    const { consumers } = await consumerStatuses(deployment, options)
+    const { consumers, foreignConsumers = [] } = await consumerStatuses(scope, options)
     const resumed = named && queueName(named.queueUrl)
-    const paused = (consumers ?? []).filter(
+    const paused = [...(consumers ?? []), ...foreignConsumers].filter(
       ({ mapping, queue }) => mapping === 'Disabled' && queue !== resumed,
     )
     return { ...plan, stillPaused: paused.map(({ name }) => name) }

@@ -86,9 +86,15 @@ function limitLines({ limits }: Plan): string[] {
 }
 
 function readerLines({ goal, otherReaders, otherMappings = [] }: Plan): string[] {
-  return goal === 'paused'
-    ? otherReaders.map((name) => `The function ${name} also reads this queue, and keeps taking its messages.`)
-    : otherMappings.map((id) => `The relay's mapping ${id} is not the stack's, so it stays as it is.`)
+  if (goal === 'running')
+    return otherMappings.map((id) => `The relay's mapping ${id} is not the stack's, so it stays as it is.`)
+  if (otherReaders === null)
+    return [
+      'Cannot tell whether another function also reads this queue: add lambda:ListEventSourceMappings to your role.',
+    ]
+  return otherReaders.map(
+    (name) => `The function ${name} also reads this queue, and keeps taking its messages.`,
+  )
 }
 
 function pauseHints({ consumer }: Plan): string[] {
@@ -100,11 +106,14 @@ function pauseHints({ consumer }: Plan): string[] {
 }
 
 /** A pause leaves no record, so only the user knows whether there was one. */
-function resumeHints({ stillPaused = [] }: Plan, parts: readonly Part[]): string[] {
+function resumeHints({ stillPaused = [], isForeign }: Plan, parts: readonly Part[]): string[] {
   const running = parts.filter(({ isChanged }) => !isChanged).map(partText)
+  const verify = isForeign
+    ? `${inlineCommand('verify', {})} with the publisher's stack`
+    : inlineCommand('verify')
   const ended =
     `If you paused ${running.join(' and ')}, that pause had already ended. A deployment can do that. ` +
-    `Run ${inlineCommand('verify')} to find events that were missed since, and ${inlineCommand('doctor')}.`
+    `Run ${verify} to find events that were missed since, and ${inlineCommand('doctor')}.`
   return [
     ...(running.length === 0 ? [] : [ended]),
     ...stillPaused.map((name) =>

@@ -9,7 +9,7 @@ import { type OutboxResources, requireResource } from '../shared/aws/find-outbox
 import { listMappings, type Mapping, readMapping } from '../shared/aws/mappings.js'
 import { ownMetric, queueMetric, readMetrics } from '../shared/aws/metrics.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
-import type { Consumer } from '../shared/deployment/consumer.js'
+import { type Consumer, findQueueMappings } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
 import { type Goal, mappingSwitch, type Switch, sweeperSwitch } from './switches.js'
@@ -17,8 +17,8 @@ import { type Goal, mappingSwitch, type Switch, sweeperSwitch } from './switches
 export interface Target {
   /** In the order in which a pause stops them. They start in the reverse order. */
   readonly switches: readonly Switch[]
-  /** Other functions that keep taking messages from a consumer's queue. */
-  readonly otherReaders: readonly string[]
+  /** Other functions that keep taking messages from a consumer's queue. Null if the role may not list them. */
+  readonly otherReaders: readonly string[] | null
   /** The relay's mappings that a resume leaves as they are. */
   readonly otherMappings?: readonly string[]
   /** @throws the SDK's error */
@@ -118,7 +118,7 @@ export async function consumerTarget(clients: AwsClients, consumer: Consumer): P
   const url = Promise.resolve(consumer.queueUrl)
   const { QueueArn: EventSourceArn, MessageRetentionPeriod } = (await queueAttributes(clients, url)) ?? {}
   if (EventSourceArn === undefined) throw new CliError(`The queue of ${name} was deleted`)
-  const mappings = await listMappings(clients, { EventSourceArn })
+  const { mappings, isComplete } = await findQueueMappings(clients, EventSourceArn, consumer.mappingIds)
   // An alias or a version comes after the function's name.
   const readerOf = ({ FunctionArn = '' }): string => FunctionArn.split(':')[6] ?? FunctionArn
   const own = mappings.filter((mapping) => readerOf(mapping) === functionName)
@@ -129,7 +129,9 @@ export async function consumerTarget(clients: AwsClients, consumer: Consumer): P
     )
   return {
     switches: [mappingSwitch(clients, { name: 'consumer', id, functionName }, { EventSourceArn })],
-    otherReaders: mappings.filter(({ UUID, State }) => UUID !== id && State !== 'Disabled').map(readerOf),
+    otherReaders: isComplete
+      ? mappings.filter(({ UUID, State }) => UUID !== id && State !== 'Disabled').map(readerOf)
+      : null,
     limits: async (now) => {
       const waiting = await queueDepth(clients, url)
       // An estimate must not stand in the way of a pause. The report says that events can expire sooner.

@@ -21,7 +21,7 @@ const CONCURRENT_AGGREGATES = 10
  */
 export async function ofEarlierLives(
   { clients, consumer }: DeadLetters,
-  outbox: OutboxResources,
+  outbox: OutboxResources | undefined,
   all: readonly Letter[],
   found: readonly Letter[],
   options: RedriveOptions,
@@ -34,7 +34,8 @@ export async function ofEarlierLives(
     if (first === undefined || !aggregateType || !aggregateId) return []
     const query = { aggregate: { aggregateType, aggregateId }, limit: MAX_ROWS }
     // Without a sort key, each aggregate would need a search of the index.
-    const rows = outbox.keys.sortKey === undefined ? [] : (await eventsInTable(clients, outbox, query)).events
+    const hasRows = outbox?.keys.sortKey !== undefined && consumer.foreignStack === undefined
+    const rows = hasRows ? (await eventsInTable(clients, outbox, query)).events : []
     const mentions: Timed[] = [...(others.get(aggregateOf(first)) ?? []).map(asEvent), ...rows]
     const events = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
     const earlier = new Set(restartsIn(events).before.map(({ eventId }) => eventId))

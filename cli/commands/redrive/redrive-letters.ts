@@ -28,7 +28,7 @@ interface RedrivePlan extends ChosenLetters {
 /** Sends the selected dead letters to the consumer's queue. */
 export function redriveLetters(
   source: DeadLetters,
-  outbox: OutboxResources,
+  outbox: OutboxResources | undefined,
   ids: readonly string[],
   options: RedriveOptions,
 ): Operation<RedrivePlan, RemovedLetters> {
@@ -53,17 +53,19 @@ export function redriveLetters(
       const found = matching(survey.letters, ids, options)
       const includesOld = options.includeOld ?? (await offerOld(source, found, feedback))
       const plan = await planFor(survey, found, includesOld)
+      if (plan.chosen.length > 0)
+        for (const warning of warnOfMissingTable(source, outbox, options)) feedback.note(warning)
       return { consumer: consumer.name, ids, survey, plan, lookedAt, includesOld }
     },
     explain: ({ survey }) => explainLetters(consumer.name, survey, ids, options),
     apply: async ({ survey, plan, includesOld }, feedback) => {
       const { isInterrupted, progress } = feedback
-      const recorder = new RedriveRecorder({ source, outbox, options, feedback })
-      if (plan.chosen.length > 0) await recorder.start()
+      const recorder = outbox && new RedriveRecorder({ source, outbox, options, feedback })
+      if (plan.chosen.length > 0) await recorder?.start()
       const sent = new Set<string>()
       const removal: Removal = new Removal(source, {
         first: async (letter, body, attributes) => {
-          await recorder.checkpoint(removal)
+          await recorder?.checkpoint(removal)
           await sendLetter(clients, consumer, letter, { body, attributes })
           sent.add(letter.bodyHash)
         },
@@ -86,11 +88,27 @@ export function redriveLetters(
         },
         options,
       )
-      await recorder.finish(removal, last)
+      await recorder?.finish(removal, last)
       const outOfOrder = consumer.isFifo ? behindNewer([...removal.removed.values()]) : undefined
       return { plan: last, removal, outOfOrder }
     },
   }
+}
+
+function warnOfMissingTable(
+  { consumer }: DeadLetters,
+  outbox: OutboxResources | undefined,
+  { force }: RedriveOptions,
+): string[] {
+  const warnings: string[] = []
+  if (outbox === undefined)
+    warnings.push("Warning: this redrive leaves no record, because that needs the outbox's table.")
+  if (consumer.foreignStack !== undefined && consumer.hasHold === true && force !== true)
+    warnings.push(
+      "Warning: if an aggregate's versions have started again, an old letter can take a new event's place. " +
+        "Only the dead letters were checked for that. With the publisher's stack, the command also checks its rows.",
+    )
+  return warnings
 }
 
 /** `--yes` does not answer this question, because a script should not repeat an effect by default. */

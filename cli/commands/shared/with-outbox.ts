@@ -11,21 +11,27 @@ import { withCommandTarget } from '../printed-command.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
-import { findOutbox, type OutboxResources } from './aws/find-outbox.js'
+import { findOutbox, OnlyConsumers, type OutboxResources } from './aws/find-outbox.js'
 import { assertTableKeys } from './aws/table-keys.js'
 import { selectRows } from './rows/select-rows.js'
+
+interface Needs {
+  /** False if the work's result does not depend on the key names, or if the work checks them itself. @default true */
+  readonly usesKeys?: boolean
+  /** Runs instead of the work if the stack has only consumers. @default - the command fails there */
+  readonly withoutOutbox?: (clients: AwsClients, stack: string) => Promise<ExitCode>
+}
 
 /**
  * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1.
  *
  * @param work receives the options with `--aggregate` resolved
- * @param usesKeys false if the work's result does not depend on the key names, or if it checks them itself
  */
 export function withOutbox<Options extends OperateOptions & { readonly aggregate?: AggregateName }>(
   options: Options,
   terminal: Terminal,
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
-  { usesKeys = true }: { readonly usesKeys?: boolean } = {},
+  { usesKeys = true, withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
   return withCommandTarget(options, async () => {
     let clients: AwsClients | undefined
@@ -33,7 +39,14 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       clients = awsClients(await awsPlace(options))
       // Checks the Region's spelling first, because CloudFormation would blame the credentials.
       if (options.stack !== undefined) await clients.region()
-      const outbox = await findOutbox(clients, options)
+      let outbox: OutboxResources
+      try {
+        outbox = await findOutbox(clients, options)
+      } catch (error) {
+        const asksForOutbox = (options.outbox ?? options.table) !== undefined
+        if (!(error instanceof OnlyConsumers) || withoutOutbox === undefined || asksForOutbox) throw error
+        return await withoutOutbox(clients, error.stackName)
+      }
       if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
       if (options.aggregate === undefined) return await work(clients, outbox, options)
       const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)

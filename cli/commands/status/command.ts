@@ -13,8 +13,8 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
   ).action(async (options: OperateOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
-    const { readStatus } = await import('./status.js')
-    const { statusReport } = await import('./report.js')
+    const { readStackStatus, readStatus } = await import('./status.js')
+    const { stackStatusReport, statusReport } = await import('./report.js')
     ended(
       await withOutbox(
         options,
@@ -26,7 +26,16 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
             options,
             terminal,
           ),
-        { usesKeys: false },
+        {
+          usesKeys: false,
+          withoutOutbox: (clients, stack) =>
+            runQuery(
+              { select: () => readStackStatus(clients, stack, options) },
+              stackStatusReport,
+              options,
+              terminal,
+            ),
+        },
       ),
     )
   })

@@ -2,10 +2,18 @@ import type { BacklogFigure } from '../../../lib/store/backlog.js'
 import type { Report } from '../operation.js'
 import { type ConsumerStatuses, consumerText } from '../shared/consumers/consumer-status.js'
 import { ageText, fieldLines, plural, printable } from '../text.js'
-import type { CustomBusStatus, Status } from './status.js'
+import type { CustomBusStatus, StackStatus, Status } from './status.js'
 
 export function statusReport(status: Status): Report {
   return { json: status, lines: statusLines(status) }
+}
+
+export function stackStatusReport(status: StackStatus): Report {
+  const stack = `${status.stack} in ${status.region}, which has no outbox`
+  return {
+    json: status,
+    lines: fieldLines([['stack', stack], ...pauseRows(status), ...consumerRows(status)]),
+  }
 }
 
 /** The text output, with the most urgent figures first. */
@@ -41,9 +49,14 @@ function statusLines(status: Status): string[] {
 }
 
 /** No row unless something is paused. A stopped relay alone is no pause, because the sweeper then sends its events. */
-function pauseRows({ relayMapping, sweepSchedule, consumers }: Status): [string, string][] {
+function pauseRows({
+  relayMapping,
+  sweepSchedule,
+  consumers,
+  foreignConsumers = [],
+}: Partial<Omit<Status, 'outbox'>>): [string, string][] {
   const isRelayStopped = relayMapping === 'Disabled' || relayMapping === 'absent'
-  const paused = (consumers ?? []).flatMap(({ name, mapping }) =>
+  const paused = [...(consumers ?? []), ...foreignConsumers].flatMap(({ name, mapping }) =>
     mapping === 'Disabled' ? `consumer ${name}` : [],
   )
   if (sweepSchedule === 'DISABLED')
@@ -53,12 +66,18 @@ function pauseRows({ relayMapping, sweepSchedule, consumers }: Status): [string,
   return paused.length === 0 ? [] : [['paused', paused.join('; ')]]
 }
 
-function consumerRows({ consumers, consumersError }: ConsumerStatuses): [string, string][] {
+function consumerRows({
+  consumers,
+  consumersError,
+  foreignConsumers = [],
+}: ConsumerStatuses): [string, string][] {
   if (consumers === null) return [['consumers', `unknown: ${consumersError}`]]
-  return consumers.map((consumer) => {
-    const hasNamesake = consumers.some((other) => other !== consumer && other.name === consumer.name)
+  const all = [...consumers, ...foreignConsumers]
+  return all.map((consumer) => {
+    const hasNamesake = all.some((other) => other !== consumer && other.name === consumer.name)
     const queue = hasNamesake && consumer.queue !== null ? ` (${consumer.queue})` : ''
-    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}`]
+    const origin = foreignConsumers.includes(consumer) ? " (another service's events)" : ''
+    return [`consumer ${printable(consumer.name)}`, `${consumerText(consumer)}${queue}${origin}`]
   })
 }
 

@@ -11,7 +11,7 @@ import { functionMetric, readMetrics } from '../shared/aws/metrics.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueDepth, redriveQueueUrl, relayFailureQueueUrl } from '../shared/aws/queues.js'
 import { type ConsumerStatuses, consumerStatuses } from '../shared/consumers/consumer-status.js'
-import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
+import { createConsumerScope, createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { leftBehindText } from '../shared/leftovers/summary.js'
 import { readBacklog } from '../shared/rows/read-backlog.js'
 
@@ -97,6 +97,22 @@ export async function readStatus(
     leftBehind: await leftBehindText(deployment, clock.now()),
     table: { name: outbox.tableName, ...size(table) },
   }
+}
+
+/** The state of a stack that has only consumers. */
+export interface StackStatus extends ConsumerStatuses {
+  readonly outbox: null
+  readonly stack: string
+  readonly region: string
+}
+
+export async function readStackStatus(
+  clients: AwsClients,
+  stack: string,
+  options: OperateOptions,
+): Promise<StackStatus> {
+  const consumers = await consumerStatuses(createConsumerScope(clients, stack), options)
+  return { outbox: null, stack, region: await clients.region(), ...consumers }
 }
 
 async function customBusStatus({

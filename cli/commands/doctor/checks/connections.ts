@@ -14,9 +14,10 @@ import { explainUnsearched, findProvenConsumers } from '../../shared/deployment/
 import { readBusRules } from '../../shared/deployment/listeners.js'
 import { listConsumerConstructs } from '../../shared/deployment/stack-constructs.js'
 import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
-import type { DoctorContext } from '../context.js'
+import type { ConsumerContext, DoctorContext } from '../context.js'
 
-const reconnectAdvice = (): string => `${sendMissedAdvice()}; docs/operations.md#reconnect-a-consumer`
+const reconnectAdvice = ({ isForeign }: ConsumerContext): string =>
+  `${sendMissedAdvice(isForeign)}; docs/operations.md#reconnect-a-consumer`
 
 /** Reports nothing while all are connected, or if the check `consumers` cannot list them. */
 export const connections: Check = {
@@ -24,26 +25,37 @@ export const connections: Check = {
   run: async (context) => {
     if ((await context.consumers().catch(() => undefined)) === undefined) return []
     const { classic } = outboxBuses(context.outbox)
+    const source = context.outbox.environment[ENVIRONMENT.source]
     const answers: Answer[] = []
     if (classic !== undefined)
-      for (const rule of await context.rules()) answers.push(...(await checkRule(rule, classic, context)))
+      for (const rule of await context.rules()) {
+        const name = consumerIn(rule.Description)
+        if (name !== undefined && matchPatterns([parseJson(rule.EventPattern)], { source }) !== 'no')
+          answers.push(...(await checkRule(name, rule, classic, context)))
+      }
     return [...answers, ...(await findDeletedRoutes(context))]
   },
 }
 
-async function checkRule(rule: Rule, busArn: string, context: DoctorContext): Promise<Answer[]> {
-  const name = consumerIn(rule.Description)
-  const source = context.outbox.environment[ENVIRONMENT.source]
-  if (name === undefined || matchPatterns([parseJson(rule.EventPattern)], { source }) === 'no') return []
+/** Checks that the consumer's rule is enabled, and still has the consumer's queue as its target. */
+export async function checkRule(
+  name: string,
+  rule: Rule,
+  busArn: string,
+  context: ConsumerContext,
+): Promise<Answer[]> {
   // The check `consumers` says why they cannot be read.
-  const targets = await context.targets(rule).catch(() => undefined)
+  const targets = await context
+    .bus(busArn)
+    .targets(rule)
+    .catch(() => undefined)
   if (targets === undefined) return []
   const queueArn = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)?.Arn
   if (queueArn === undefined)
     return [
       problem(
         `The rule ${rule.Name} on ${busName(busArn)} has lost its target ${CONSUMER_TARGET_ID}, the queue of ${name}`,
-        `add it again as the template has it, ${reconnectAdvice()}`,
+        `add it again as the template has it, ${reconnectAdvice(context)}`,
       ),
     ]
   return rule.State === 'DISABLED' ? checkDisabledRule(name, queueArn, busArn, rule, context) : []
@@ -55,14 +67,14 @@ async function checkDisabledRule(
   queueArn: string,
   busArn: string,
   { Name }: Rule,
-  context: DoctorContext,
+  context: ConsumerContext,
 ): Promise<Answer[]> {
-  const others = await readBusRules(context, (rule) => rule.name !== Name)
+  const others = await readBusRules(context.bus(busArn), (rule) => rule.name !== Name)
   const filling = others.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === queueArn))
   if (filling.some(({ isEnabled }) => isEnabled)) return []
   const disabled = [...filling.map((rule) => rule.name), Name].join(', ')
   const what = `No enabled rule on ${busName(busArn)} sends events to ${name}. Disabled: ${disabled}`
-  const mend = `enable its rule, or repair your own if the app passes one as \`rule\`, ${reconnectAdvice()}`
+  const mend = `enable its rule, or repair your own if the app passes one as \`rule\`, ${reconnectAdvice(context)}`
   const { read } = await context.consumers()
   const consumer = read.find(({ status }) => status.queue === queueName(queueArn))?.consumer ?? undefined
   if (consumer?.expectsNoRule === true)
@@ -78,7 +90,7 @@ async function checkDisabledRule(
 }
 
 /** Version 0.3.0 and earlier never set `expectsNoRule`. The alarm `consumer-stalled` shows a later one. */
-async function declaresItsRule({ deadLetterQueueUrl }: Consumer, context: DoctorContext): Promise<boolean> {
+async function declaresItsRule({ deadLetterQueueUrl }: Consumer, context: ConsumerContext): Promise<boolean> {
   const alarms = await context.alarms().catch(() => undefined)
   return hasStalledAlarm(alarms?.ofConsumer(queueName(deadLetterQueueUrl)))
 }
@@ -110,20 +122,29 @@ async function checkStack(
   const rules = await context.rules()
   for (const { ruleName } of listConsumerConstructs(stack, context.outbox))
     if (ruleName !== undefined && isWanted(ruleName) && !rules.some(({ Name }) => Name === ruleName))
-      answers.push(
-        problem(
-          `The consumer's rule ${ruleName} on ${busName(classic)} was deleted`,
-          `create it again as the template of ${stack.name} has it, ${reconnectAdvice()}`,
-        ),
-      )
+      answers.push(reportDeletedRule(ruleName, classic, stack.name, context))
   if (custom !== undefined) {
     // The check `subscribers` reports those of the outbox's stack.
     const { all, inStack } = await context.subscribers()
     for (const arn of stack.physicalIds('AWS::EventsV2::Subscriber').filter(isWanted))
       if (!inStack.includes(arn) && !all.some((subscriber) => subscriber.arn === arn))
-        answers.push(
-          problem(`The subscriber ${arn} was deleted`, `replace it in ${stack.name}, ${reconnectAdvice()}`),
-        )
+        answers.push(reportDeletedSubscriber(arn, stack.name, context))
   }
   return answers
+}
+
+export function reportDeletedRule(
+  name: string,
+  bus: string,
+  stack: string,
+  context: ConsumerContext,
+): Answer {
+  return problem(
+    `The consumer's rule ${name} on ${busName(bus)} was deleted`,
+    `create it again as the template of ${stack} has it, ${reconnectAdvice(context)}`,
+  )
+}
+
+export function reportDeletedSubscriber(arn: string, stack: string, context: ConsumerContext): Answer {
+  return problem(`The subscriber ${arn} was deleted`, `replace it in ${stack}, ${reconnectAdvice(context)}`)
 }

@@ -1,4 +1,5 @@
 import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
+import { isDenied } from '../../errors.js'
 import { inlineCommand } from '../../printed-command.js'
 import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import {
@@ -19,8 +20,17 @@ import {
 import { explainReadError } from '../../shared/deployment/consumer.js'
 import { findConsumers, findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
-import { type Answer, type Check, ok, problem, sendMissedAdvice, unknown, warning } from '../check.js'
-import type { DoctorContext } from '../context.js'
+import {
+  type Answer,
+  type Check,
+  ok,
+  problem,
+  sendMissedAdvice,
+  softenProblem,
+  suggestOutboxCommand,
+  unknown,
+} from '../check.js'
+import type { ConsumerContext, DoctorContext } from '../context.js'
 
 const RUNBOOK = {
   failing: 'docs/operations.md#consumer-failing',
@@ -68,17 +78,24 @@ async function ofUnsubscribed(context: DoctorContext): Promise<Answer[]> {
   return read.flatMap(({ status, missingPart }, at) => {
     const found = foundByName.find(({ queueArn }) => queueArn === routes[at]?.queueArn)
     const stack = found === undefined ? context.options.consumerStack : found.presumedInStack
-    const findings = findingsOf(status, true, missingPart, stack)
+    const findings = findingsOf(status, true, missingPart, { consumerStack: stack })
     if (findings.length === 0) return ok(`${status.name}: no dead letters`)
-    return findings.map((one) => (one.result === 'problem' ? warning(one.what, one.mend ?? '') : one))
+    return findings.map(softenProblem)
   })
+}
+
+/** How the suggested commands reach a consumer. */
+interface AdviceTarget {
+  /** Only if the name alone would not find this consumer. */
+  readonly consumerStack?: string
+  readonly isForeign?: boolean
 }
 
 export function findingsOf(
   consumer: ConsumerStatus,
   isClassic: boolean,
   missingPart?: string,
-  consumerStack?: string,
+  { consumerStack, isForeign }: AdviceTarget = {},
 ): Answer[] {
   const { name, dead, isDeadLowerBound, undelivered, mapping, hasHold, error } = consumer
   const target = [name, ...(consumerStack === undefined ? [] : ['--consumer-stack', consumerStack])]
@@ -97,7 +114,7 @@ export function findingsOf(
     findings.push(
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
-        `fix the cause, then ${inlineCommand(`recover ${target}`)}, before they expire; docs/operations.md#consumer-undelivered`,
+        `fix the cause, then ${suggestOutboxCommand(`recover ${target}`, isForeign)}, before they expire; docs/operations.md#consumer-undelivered`,
       ),
     )
   if (mapping === 'Disabled')
@@ -111,7 +128,7 @@ export function findingsOf(
     findings.push(
       problem(
         `${name} is broken. ${missingPart}`,
-        `restore it as its stack's template has it, ${sendMissedAdvice()}; docs/operations.md#undo-a-manual-change`,
+        `restore it as its stack's template has it, ${sendMissedAdvice(isForeign)}; docs/operations.md#undo-a-manual-change`,
       ),
     )
   if (mapping === 'absent')
@@ -129,7 +146,7 @@ const LOOK_BACK = 30
 /** A backlog is at worst `unknown`, because nothing is lost, and a slow consumer or a held event looks the same. */
 export async function backlogOf(
   consumer: ConsumerStatus,
-  context: Pick<DoctorContext, 'clients' | 'clock'>,
+  context: Pick<ConsumerContext, 'clients' | 'clock' | 'isForeign'>,
 ): Promise<Answer[]> {
   if (!consumer.waiting) return []
   const backlog = `${consumer.name} has ${plural(consumer.waiting, 'message')} waiting`
@@ -155,18 +172,20 @@ export async function backlogOf(
     const last = signs.at(-1)
     if (last === undefined) return [ok(`${backlog}, with no sign of a long wait`)]
     const seen = signs.map(({ text }) => text).join(', and ')
-    const mend = `${gap > LONG_WAIT ? unstickAdvice(consumer.name) : "read its handler's log"}; ${last.runbook}`
+    const mend = `${gap > LONG_WAIT ? unstickAdvice(consumer.name, context.isForeign) : "read its handler's log"}; ${last.runbook}`
     return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend)]
   } catch (error) {
+    if (context.isForeign && isDenied(error))
+      return [unknown(`${backlog}. Cannot tell for how long`, 'add cloudwatch:GetMetricData to your role')]
     return [
       unknown(`${backlog}. Cannot tell for how long: ${explainReadError(error, {}, 'outbox.grantOperate')}`),
     ]
   }
 }
 
-function unstickAdvice(name: string): string {
-  const skip = inlineCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`)
-  return `search its handler's log for "stuck", and run ${inlineCommand('history <Type/id>')}. If the missing event will never come, run ${skip}`
+function unstickAdvice(name: string, isForeign?: boolean): string {
+  const skip = suggestOutboxCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`, isForeign)
+  return `search its handler's log for "stuck", and run ${suggestOutboxCommand('history <Type/id>', isForeign)}. If the missing event will never come, run ${skip}`
 }
 
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */

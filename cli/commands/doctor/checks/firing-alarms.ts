@@ -4,16 +4,17 @@ import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { outboxCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Check, warning } from '../check.js'
+import type { ConsumerContext, DoctorContext } from '../context.js'
 
 /** Reports nothing while none fires. */
-export const firingAlarms: Check = {
+export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, 'outbox'>>> = {
   name: 'firing alarms',
   run: async ({ outbox, options, alarms, consumers }) => {
     // The check `consumers` says why they cannot be listed.
     const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
     const firing = (await alarms()).firing({
-      name: outbox.environment[ENVIRONMENT.name] ?? outbox.name,
-      stacks: [outbox.stack, options.stack].flatMap((stack) => stack ?? []),
+      name: outbox?.environment[ENVIRONMENT.name] ?? outbox?.name,
+      stacks: [outbox?.stack, options.stack].flatMap((stack) => stack ?? []),
       queueNames: routes
         .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])
         .map(queueName),

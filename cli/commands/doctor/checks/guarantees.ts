@@ -9,7 +9,7 @@ import type { Consumer } from '../../shared/deployment/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
-import type { DoctorContext } from '../context.js'
+import type { ConsumerContext } from '../context.js'
 
 /** One clause of a line. */
 interface Part {
@@ -25,7 +25,7 @@ const USE_NODE = 'write the handler for Node.js with `createConsumer`, which doe
 const TOPIC = 'set `monitoring: { topic }` on the outbox'
 const CONSUMER_TOPIC = `${TOPIC}, or on a standalone \`OutboxConsumer\` that is made from a definition`
 
-export const guarantees: Check = {
+export const guarantees: Check<ConsumerContext> = {
   name: 'guarantee',
   run: async (context) => {
     // The checks `consumers` and `alarms` say why something cannot be read.
@@ -102,7 +102,7 @@ function queueTries({ receives }: Consumer): string {
 
 async function deadLetters(
   { bucket, deadLetterQueueUrl }: Consumer,
-  { clients }: DoctorContext,
+  { clients }: ConsumerContext,
 ): Promise<Part> {
   if (bucket !== undefined) return { text: 'dead letters are kept' }
   const attributes = await queueAttributes(clients, Promise.resolve(deadLetterQueueUrl)).catch(

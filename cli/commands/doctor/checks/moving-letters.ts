@@ -5,10 +5,10 @@ import type { Consumer } from '../../shared/deployment/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, warning } from '../check.js'
-import type { DoctorContext } from '../context.js'
+import type { ConsumerContext } from '../context.js'
 
 /** Reports nothing unless a consumer's dead-letter queue has a dead-letter queue of its own. */
-export const movingLetters: Check = {
+export const movingLetters: Check<ConsumerContext> = {
   name: 'dead letters move on',
   run: async (context) => {
     // The check `consumers` says why a consumer or its queue cannot be read.
@@ -23,7 +23,7 @@ export const movingLetters: Check = {
 
 async function answersOf(
   { name, deadLetterQueueUrl, bucket }: Consumer,
-  { clients }: DoctorContext,
+  { clients }: ConsumerContext,
 ): Promise<Answer[]> {
   const attributes = await queueAttributes(clients, Promise.resolve(deadLetterQueueUrl)).catch(
     () => undefined,

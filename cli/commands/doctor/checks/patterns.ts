@@ -2,12 +2,19 @@
 
 import { isNarrower, subscribedBy } from '../../../../lib/subscribed-variable.js'
 import { CliError } from '../../errors.js'
-import { inlineCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { readSubscriptions } from '../../shared/deployment/subscriptions.js'
 import { shellWord } from '../../text.js'
-import { type Answer, type Check, sendMissedAdvice, undoManualChange, unknown, warning } from '../check.js'
+import {
+  type Answer,
+  type Check,
+  sendMissedAdvice,
+  suggestOutboxCommand,
+  undoManualChange,
+  unknown,
+  warning,
+} from '../check.js'
 import type { DoctorContext } from '../context.js'
 
 /** Reports nothing while all patterns are right, or if the check `consumers` cannot list them. */
@@ -24,19 +31,33 @@ export const patterns: Check = {
         !editedQueues.includes(queueArn) &&
         live.some((pattern) => isNarrower(subscribedBy(pattern), expected))
       )
-        answers.push(
-          warning(
-            `The function of ${name} expects events that its live pattern leaves out`,
-            `run \`cdk deploy\`, because \`cdk watch\` and --hotswap update only the function. Then ${inlineCommand(`verify --consumer ${shellWord(name)}`)} shows what it missed`,
-          ),
-        )
+        answers.push(warnOfNarrowPattern(name))
     }
     return answers
   },
 }
 
+export function warnOfNarrowPattern(name: string, isForeign?: boolean): Answer {
+  return warning(
+    `The function of ${name} expects events that its live pattern leaves out`,
+    `run \`cdk deploy\`, because \`cdk watch\` and --hotswap update only the function. Then ${suggestOutboxCommand(`verify --consumer ${shellWord(name)}`, isForeign)} shows what it missed`,
+  )
+}
+
+export function warnOfEditedPattern(
+  name: string,
+  stack: string,
+  routeId: string,
+  isForeign?: boolean,
+): Answer {
+  return warning(
+    `The live pattern of ${name} is not the one that ${stack} deployed for ${routeId}`,
+    `${undoManualChange({ stack })}; ${sendMissedAdvice(isForeign)}`,
+  )
+}
+
 async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[]; editedQueues: string[] }> {
-  const { outbox, options, clock } = context
+  const { options, clock } = context
   const now = clock.now()
   try {
     const search = { now, since: now, consumerStack: options.consumerStack, reach: { stateAt: now } }
@@ -44,12 +65,7 @@ async function againstStacks(context: DoctorContext): Promise<{ answers: Answer[
     // The check `connections` reports the stacks that cannot be searched.
     const { unsearched } = await findProvenConsumers(context, options)
     const unreported = unread.filter(({ name }) => !unsearched.some(({ place }) => place === name))
-    const answers = edited.map(({ id, stack, consumer }) =>
-      warning(
-        `The live pattern of ${consumer.name} is not the one that ${stack} deployed for ${id}`,
-        `${undoManualChange({ ...outbox, stack })}; ${sendMissedAdvice()}`,
-      ),
-    )
+    const answers = edited.map(({ id, stack, consumer }) => warnOfEditedPattern(consumer.name, stack, id))
     return {
       answers: [...answers, ...unreported.map(({ error }) => unknown(error.message))],
       editedQueues: edited.map(({ consumer }) => consumer.queueArn),

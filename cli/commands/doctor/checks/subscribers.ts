@@ -44,7 +44,7 @@ export const subscriberStates: Check = {
 }
 
 /** On a shared bus, a subscriber from another stack may have nothing to do with this outbox. */
-function notRunning({ arn, name, state }: Subscriber, isOurs: boolean): Answer {
+export function notRunning({ arn, name, state }: Subscriber, isOurs: boolean): Answer {
   const [what, fix] =
     state === 'REVOKED'
       ? [`${name} was revoked, so it gets no events`, "ask the bus's owner for access, then create it again"]

@@ -19,7 +19,8 @@ export interface Notice {
 }
 
 interface WatchedOutbox {
-  readonly name: string
+  /** Absent if only consumers are watched. */
+  readonly name?: string
   readonly stacks: readonly string[]
   /** Of its consumers. */
   readonly queueNames: readonly string[]
@@ -117,7 +118,7 @@ export class Alarms {
       return (stacks.includes(stack) && outbox === name) || queueNames.some((queue) => watches(alarm, queue))
     }
     const owners = new Set<string | undefined>([
-      name,
+      ...(name === undefined ? [] : [name]),
       ...this.#metric.filter(isOurs).flatMap((alarm) => ownerOf(alarm) ?? []),
     ])
     return this.#metric

@@ -1,7 +1,7 @@
 import { DescribeStacksCommand, type Stack, type StackResourceSummary } from '@aws-sdk/client-cloudformation'
 import type { FunctionConfiguration } from '@aws-sdk/client-lambda'
 import { paginate } from '../../../../lib/aws/paginate.js'
-import { PART, withoutHash } from '../../../../lib/deployed-names.js'
+import { CONSUMER_MARK, OUTBOX_MARK, PART, withoutHash } from '../../../../lib/deployed-names.js'
 import {
   DEFAULT_KEYS,
   DEFAULT_TTL_ATTRIBUTE,
@@ -43,6 +43,27 @@ export interface OutboxResources {
   readonly stack?: string
   /** The sweeper's environment variables. Without a stack, these are the variables of this process. */
   readonly environment: Readonly<Record<string, string | undefined>>
+}
+
+/** A stack has consumers but no outbox. The commands that can work with only those consumers catch this. */
+export class OnlyConsumers extends CliError {
+  readonly stackName: string
+
+  constructor(stack: string) {
+    super(
+      `Stack ${stack} has no outbox, only consumers, and this command needs the outbox's table. Name the stack with the TransactionalOutbox. ` +
+        'Here you can run `status` and `doctor`, and with --consumer <name> also `list`, `show`, `redrive`, `pause` and `resume`',
+    )
+    this.stackName = stack
+  }
+}
+
+/** Goes by the logical IDs, so that an outbox whose sweeper is gone or cannot be read still counts. */
+function hasOnlyConsumers(stacks: readonly StackContents[]): boolean {
+  const ids = stacks.flatMap(({ resources }) =>
+    resources.map(({ LogicalResourceId = '' }) => LogicalResourceId),
+  )
+  return ids.some((id) => CONSUMER_MARK.test(id)) && !ids.some((id) => OUTBOX_MARK.test(id))
 }
 
 /**
@@ -91,18 +112,32 @@ async function onlyOutbox(
   local: string | true,
 ): Promise<OutboxResources> {
   const byStack = new Map<string, OutboxResources[]>()
-  for (const { StackName } of await allStacks(clients)) {
+  const all = await allStacks(clients)
+  for (const { StackName } of all) {
     if (StackName === undefined) continue
     const outboxes = await outboxesOfStack(clients, StackName)
     if (outboxes.length > 0) byStack.set(StackName, outboxes)
   }
   const stacks = [...byStack.keys()]
   const [stack] = stacks
-  if (stack === undefined)
-    throw new CliError(`None of the stacks that \`${localFolder(local)}\` runs has an outbox`)
+  if (stack === undefined) throw await explainNoLocalOutbox(clients, all, local)
   if (stacks.length > 1)
     throw new CliError(`Several stacks have an outbox: choose one of ${stacks.join(', ')} with --stack`)
   return chooseOutbox(byStack.get(stack) ?? [], stack, options.outbox)
+}
+
+async function explainNoLocalOutbox(
+  clients: AwsClients,
+  stacks: readonly Stack[],
+  local: string | true,
+): Promise<CliError> {
+  const names: string[] = []
+  for (const { StackName = '' } of stacks)
+    if (hasOnlyConsumers([await StackContents.list(clients, StackName)])) names.push(StackName)
+  const [only, other] = names
+  if (only !== undefined && other === undefined) return new OnlyConsumers(only)
+  const choice = only === undefined ? '' : `. For a consumer, choose one of ${names.join(', ')} with --stack`
+  return new CliError(`None of the stacks that \`${localFolder(local)}\` runs has an outbox${choice}`)
 }
 
 /** Applies the flags that override the outbox's resources. */
@@ -177,8 +212,10 @@ async function searchStack(clients: AwsClients, stack: string, chosen = ''): Pro
     throw new CliError(
       `Found no outbox ${chosen === '' ? '' : `${chosen} `}in stack ${stack}, but you may not list its nested stack ${denied.join(', ')}. Allow cloudformation:ListStackResources on it`,
     )
-  if (all.length === 0) for (const one of [root, ...stacks]) one.assertReadable()
-  return all
+  if (all.length > 0) return all
+  if (hasOnlyConsumers([root, ...stacks])) throw new OnlyConsumers(stack)
+  for (const one of [root, ...stacks]) one.assertReadable()
+  return []
 }
 
 /** An overridden logical ID can be any function's. */

@@ -5,8 +5,10 @@ import type { AwsClients } from '../aws/clients.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import { type Consumer, explainReadError, MissingPart, NoMapping } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
-import type { Deployment } from '../deployment/deployment.js'
+import { findConsumersInStack } from '../deployment/consumers-in-stack.js'
+import type { Account, Scope } from '../deployment/deployment.js'
 import { explainUnsearched, findConsumers, type NotSearched } from '../deployment/find-consumers.js'
+import { findForeignConsumers } from '../deployment/foreign-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../deployment/routes.js'
 
 /** A consumer's message counts, which include messages in flight. Null means unknown. */
@@ -33,6 +35,8 @@ export interface ConsumerStatuses {
   /** Null if the consumers could not be listed. */
   readonly consumers: readonly ConsumerStatus[] | null
   readonly consumersError: string | null
+  /** The stack's consumers of other services' events. Absent if there are none. */
+  readonly foreignConsumers?: readonly ConsumerStatus[]
   /** Where more consumers could be. Absent if everything was searched. */
   readonly notSearched?: readonly NotSearched[]
 }
@@ -51,17 +55,22 @@ const UNKNOWN = {
 const MAX_COUNTED_OBJECTS = 10_000
 
 /** Counts without receiving any message. It never throws, because the rest of a report is useful without consumers. */
-export async function consumerStatuses(
-  deployment: Deployment,
-  options: OperateOptions,
-): Promise<ConsumerStatuses> {
+export async function consumerStatuses(scope: Scope, options: OperateOptions): Promise<ConsumerStatuses> {
+  const count = async (found: FoundConsumers): Promise<ConsumerStatus[]> =>
+    (await readConsumers(scope, found, options)).map(({ status }) => status)
   try {
-    const found = await findConsumers(deployment, options)
-    const read = await readConsumers(deployment, found, options)
+    if (scope.outbox === undefined)
+      return {
+        consumers: await count(await findConsumersInStack(scope, scope.stackName)),
+        consumersError: null,
+      }
+    const found = await findConsumers(scope, options)
+    const foreignConsumers = await count(await findForeignConsumers(scope, found, options, 'glance'))
     const notSearched = found.unsearched.map((failure) => explainUnsearched(failure, options))
     return {
-      consumers: read.map(({ status }) => status),
+      consumers: await count(found),
       consumersError: null,
+      ...(foreignConsumers.length > 0 && { foreignConsumers }),
       ...(notSearched.length > 0 && { notSearched }),
     }
   } catch (error) {
@@ -79,11 +88,11 @@ export interface ReadConsumer {
 
 /** It never throws. */
 export async function readConsumers(
-  deployment: Deployment,
+  account: Account,
   { routes, unread }: FoundConsumers,
   options: OperateOptions,
 ): Promise<ReadConsumer[]> {
-  const read = await mapConcurrently(routes, (route) => readConsumer(deployment, route, options), {
+  const read = await mapConcurrently(routes, (route) => readConsumer(account, route, options), {
     concurrency: CONCURRENT_CONSUMERS,
   })
   const unknown = unread.map(({ name, error }) => ({
@@ -95,11 +104,11 @@ export async function readConsumers(
 }
 
 async function readConsumer(
-  deployment: Deployment,
+  account: Account,
   route: ConsumerRoute,
   options: OperateOptions,
 ): Promise<ReadConsumer> {
-  const { clients } = deployment
+  const { clients } = account
   let error: string | null = null
   let hasMapping = true
   let missingPart: string | undefined
@@ -111,7 +120,7 @@ async function readConsumer(
       return null
     })
   const depth = (queue: string): Promise<number | null> => orNull(countMessages(clients, queue))
-  const consumer = await orNull(deployment.consumer(route))
+  const consumer = await orNull(account.consumer(route))
   const waiting = await depth(route.queueArn)
   const undelivered = await Promise.all(route.undeliveredArns.map(depth))
   const queued = consumer && (await depth(consumer.deadLetterQueueUrl))

@@ -1,4 +1,4 @@
-import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { GetEventSourceMappingCommand, GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
 import { QueueDoesNotExist } from '@aws-sdk/client-sqs'
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
@@ -9,18 +9,21 @@ import { CliError, deniedAction, deniedKey, errorLine, isDenied } from '../../er
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
-import { listMappings, REPLACE_MAPPING } from '../aws/mappings.js'
+import { listMappings, type Mapping, REPLACE_MAPPING } from '../aws/mappings.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
 
 /** What identifies a consumer. Two can have the same name. */
 export interface ConsumerAddress {
   readonly name: string
   readonly queueArn: string
+  /** The mappings in its stack that can be the consumer's, for a role that may not list mappings. */
+  readonly mappingIds?: readonly string[]
 }
 
 /** A deployed consumer. */
-export interface Consumer {
-  readonly name: string
+export interface Consumer extends Omit<ConsumerAddress, 'queueArn'> {
+  /** Set to its stack if the consumer was found there, and not through the outbox whose events it gets. */
+  readonly foreignStack?: string
   readonly queueUrl: string
   readonly deadLetterQueueUrl: string
   readonly isFifo: boolean
@@ -67,7 +70,7 @@ type Handler = Omit<Consumer, 'name' | 'queueUrl' | 'deadLetterQueueUrl' | 'isFi
 /** Follows a consumer's queue to its dead-letter queue and its function. @throws CliError, the SDK's error */
 export async function describeConsumer(
   clients: AwsClients,
-  { name, queueArn }: ConsumerAddress,
+  { name, queueArn, mappingIds }: ConsumerAddress,
 ): Promise<Consumer> {
   const url = queueUrl(clients, queueArn)
   const attributes = await queueAttributes(clients, url)
@@ -80,6 +83,7 @@ export async function describeConsumer(
     )
   return {
     name,
+    mappingIds,
     queueUrl: await url,
     deadLetterQueueUrl: await queueUrl(clients, deadLetterArn).catch((error: unknown) => {
       throw error instanceof QueueDoesNotExist
@@ -88,7 +92,39 @@ export async function describeConsumer(
     }),
     isFifo: queueArn.endsWith('.fifo'),
     receives: { count: Number(maxReceiveCount), seconds: Number(attributes['VisibilityTimeout']) },
-    ...(await describeHandler(clients, name, queueArn)),
+    ...(await describeHandler(clients, name, queueArn, mappingIds)),
+  }
+}
+
+/**
+ * The mappings that read a queue. A consumer's own grants allow reading its mapping, but not listing any.
+ *
+ * @param knownIds the mappings to try if the role may not list them
+ * @throws the SDK's error
+ */
+export async function findQueueMappings(
+  { lambda }: Pick<AwsClients, 'lambda'>,
+  EventSourceArn: string,
+  knownIds: readonly string[] = [],
+): Promise<{ readonly mappings: readonly Mapping[]; readonly isComplete: boolean }> {
+  try {
+    return { mappings: await listMappings({ lambda }, { EventSourceArn }), isComplete: true }
+  } catch (denial) {
+    if (!isDenied(denial)) throw denial
+    const mappings: Mapping[] = []
+    for (const UUID of knownIds) {
+      const mapping = await lambda
+        .send(new GetEventSourceMappingCommand({ UUID }))
+        .catch((error: unknown): undefined => {
+          if (!isDenied(error) && !isNotFound(error)) throw error
+        })
+      if (mapping?.EventSourceArn === EventSourceArn) mappings.push(mapping)
+    }
+    if (mappings.length > 0) return { mappings, isComplete: false }
+    if (knownIds.length === 0) throw denial
+    throw new CliError(
+      `The mapping of ${EventSourceArn} is gone or cannot be read: add lambda:ListEventSourceMappings to your role`,
+    )
   }
 }
 
@@ -96,8 +132,9 @@ async function describeHandler(
   { lambda }: AwsClients,
   name: string,
   EventSourceArn: string,
+  mappingIds?: readonly string[],
 ): Promise<Handler> {
-  const mappings = await listMappings({ lambda }, { EventSourceArn })
+  const { mappings } = await findQueueMappings({ lambda }, EventSourceArn, mappingIds)
   if (mappings.length === 0)
     throw new NoMapping(
       `No function of ${name} reads its queue, because its mapping is gone: ${REPLACE_MAPPING}`,

@@ -30,25 +30,14 @@ import { buildHistory, parseStackName, type Reach, type StackHistory } from './s
  *
  * Every part can throw the SDK's error.
  */
-export interface Deployment {
+export interface Account {
   readonly clients: AwsClients
-  readonly outbox: OutboxResources
-  /** @throws ResourceNotFoundException when the table does not exist; the SDK's error */
-  readonly table: () => Promise<TableDescription>
-  /** The relay's mapping, if it has one. @throws CliError when its ID is unknown; the SDK's error */
-  readonly mapping: () => Promise<Mapping | undefined>
-  /** Undefined without a stack, or if it was deleted. @throws the SDK's error */
-  readonly sweepSchedule: () => Promise<ScheduleSummary | undefined>
-  /** The relay, sweeper and redrive functions, if they exist. @throws CliError without a stack */
-  readonly functions: () => Promise<OutboxFunctions>
   readonly stack: (name: string) => Promise<StackContents>
   /** The ID of the stack that has this resource, if there is one. */
   readonly owningStack: (physicalId: string) => Promise<string | undefined>
   /** What a stack's events show. All calls share the pages. @param stack its name, or its ID if it may have been deleted */
   readonly history: (stack: string, reach: Reach) => Promise<StackHistory>
-  /** The rules of the classic bus. There are none without one, or if it was deleted. */
-  readonly rules: () => Promise<readonly Rule[]>
-  readonly targets: (rule: Rule) => Promise<readonly Target[]>
+  readonly bus: (nameOrArn: string | undefined) => ClassicBus
   /** This account's subscribers, on all custom buses. */
   readonly accountSubscribers: () => Promise<readonly Subscriber[]>
   readonly subscriberDetails: (subscriber: Subscriber) => Promise<SubscriberDetails>
@@ -58,17 +47,44 @@ export interface Deployment {
   readonly alarms: () => Promise<Alarms>
 }
 
+export interface ClassicBus {
+  /** There are none without a bus, or if it was deleted. */
+  readonly rules: () => Promise<readonly Rule[]>
+  readonly targets: (rule: Rule) => Promise<readonly Target[]>
+}
+
+/** A stack that has only consumers. */
+interface ConsumerScope extends Account {
+  readonly outbox?: undefined
+  readonly stackName: string
+}
+
+/** What a command works on, if it can do without an outbox. */
+export type Scope = Deployment | ConsumerScope
+
+/** An outbox, with its account and its classic bus. */
+export interface Deployment extends Account, ClassicBus {
+  readonly outbox: OutboxResources
+  /** @throws ResourceNotFoundException when the table does not exist; the SDK's error */
+  readonly table: () => Promise<TableDescription>
+  /** The relay's mapping, if it has one. @throws CliError when its ID is unknown; the SDK's error */
+  readonly mapping: () => Promise<Mapping | undefined>
+  /** Undefined without a stack, or if it was deleted. @throws the SDK's error */
+  readonly sweepSchedule: () => Promise<ScheduleSummary | undefined>
+  /** The relay, sweeper and redrive functions, if they exist. @throws CliError without a stack */
+  readonly functions: () => Promise<OutboxFunctions>
+}
+
 /** Makes no call yet. A command calls this once, and passes the result on. */
 export function createDeployment(
   clients: AwsClients,
   outbox: OutboxResources,
   feedback?: ReadFeedback,
 ): Deployment {
-  const bus = (): string | undefined => outboxBuses(outbox).classic
-  const stack = onceEach((name: string) => StackContents.list(clients, name))
-  const stackEvents = onceEach((name: string) => openStackEvents(clients, name, feedback), parseStackName)
+  const account = createAccount(clients, feedback)
+  const bus = (): ClassicBus => account.bus(outboxBuses(outbox).classic)
   return {
-    clients,
+    ...account,
     outbox,
     table: once(async () => {
       const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
@@ -77,8 +93,27 @@ export function createDeployment(
     mapping: once(async () =>
       findRelayMapping(clients, { ...outbox, relayMappingId: requireResource(outbox, 'relayMappingId') }),
     ),
-    sweepSchedule: once(() => findSweepSchedule(clients, outbox, stack)),
+    sweepSchedule: once(() => findSweepSchedule(clients, outbox, account.stack)),
     functions: once(() => readFunctions(clients, outbox)),
+    rules: () => bus().rules(),
+    targets: (rule) => bus().targets(rule),
+  }
+}
+
+/** Like `createDeployment`, for a stack that has only consumers. */
+export function createConsumerScope(
+  clients: AwsClients,
+  stackName: string,
+  feedback?: ReadFeedback,
+): ConsumerScope {
+  return { ...createAccount(clients, feedback), stackName }
+}
+
+function createAccount(clients: AwsClients, feedback?: ReadFeedback): Account {
+  const stack = onceEach((name: string) => StackContents.list(clients, name))
+  const stackEvents = onceEach((name: string) => openStackEvents(clients, name, feedback), parseStackName)
+  return {
+    clients,
     stack,
     owningStack: onceEach((physicalId: string) =>
       findOwningStack(clients, physicalId).catch((error: unknown): undefined => {
@@ -87,14 +122,16 @@ export function createDeployment(
     ),
     history: async (name, reach) => buildHistory(await stackEvents(name), reach),
     alarms: once(() => Alarms.read(clients)),
-    rules: once(() => listRules(clients, bus())),
-    // A rule has at most five targets, so there is one page.
-    targets: onceEach(async ({ Name }: Rule) => {
-      const { Targets = [] } = await clients.events.send(
-        new ListTargetsByRuleCommand({ EventBusName: bus(), Rule: Name }),
-      )
-      return Targets
-    }),
+    bus: onceEach((name: string | undefined) => ({
+      rules: once(() => listRules(clients, name)),
+      // A rule has at most five targets, so there is one page.
+      targets: onceEach(async ({ Name }: Rule) => {
+        const { Targets = [] } = await clients.events.send(
+          new ListTargetsByRuleCommand({ EventBusName: name, Rule: Name }),
+        )
+        return Targets
+      }),
+    })),
     accountSubscribers: once(async () => (await clients.customBus()).subscribers()),
     subscriberDetails: onceEach(async (subscriber: Subscriber) =>
       (await clients.customBus()).details(subscriber),
@@ -142,14 +179,14 @@ async function readFunctions({ lambda }: AwsClients, outbox: OutboxResources): P
 }
 
 export function once<T>(read: () => Promise<T>): () => Promise<T> {
-  return onceEach<void, T>(read, () => undefined)
+  return onceEach<void, Promise<T>>(read, () => undefined)
 }
 
 function onceEach<Input, T>(
-  read: (input: Input) => Promise<T>,
+  read: (input: Input) => T,
   toKey: (input: Input) => unknown = (input) => input,
-): (input: Input) => Promise<T> {
-  const answers = new Map<unknown, Promise<T>>()
+): (input: Input) => T {
+  const answers = new Map<unknown, T>()
   return (input) => {
     const answer = answers.get(toKey(input)) ?? read(input)
     answers.set(toKey(input), answer)

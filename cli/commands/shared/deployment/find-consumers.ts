@@ -209,6 +209,9 @@ interface Located {
   readonly stack?: string
 }
 
+/** None of the outbox's consumers has the name. */
+export class NoSuchConsumer extends CliError {}
+
 /** The bus has the name, but not for exactly one consumer that can be read. Looking elsewhere would be a guess. */
 class UnclearName extends CliError {}
 
@@ -253,10 +256,10 @@ async function findQueueByRoute(
     throw new UnclearName(`Cannot read the consumer ${name}: ${explainReadError(namesake.error, options)}`)
   const names = [...new Set(routes.map((one) => one.name))].join(', ') || 'none'
   const [first] = unread
-  throw new CliError(
+  throw new NoSuchConsumer(
     `Found no consumer ${shellWord(name)}${queue === undefined ? '' : ` with the queue ${queue}`} on the bus of ${deployment.outbox.name}. Found: ${names}. ` +
       (first === undefined
-        ? 'If it listens to another bus, use --consumer-stack <name>'
+        ? 'If it listens to another bus or source, use --consumer-stack <name>'
         : `Cannot read ${unread.map((one) => one.name).join(', ')}: ${explainReadError(first.error, options)}`),
   )
 }

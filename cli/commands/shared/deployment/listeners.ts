@@ -11,7 +11,7 @@ import { isDenied } from '../../errors.js'
 import type { Subscriber } from '../aws/custom-bus.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
-import type { Deployment } from './deployment.js'
+import type { ClassicBus, Deployment } from './deployment.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, listBusSubscribers } from './routes.js'
 
 interface RuleSummary {
@@ -33,10 +33,10 @@ export interface BusRule extends RuleSummary {
 
 /** Reads the classic bus's rules, with one call for the targets of each wanted rule. @throws the SDK's error */
 export async function readBusRules(
-  deployment: Deployment,
+  deployment: ClassicBus & Partial<Pick<Deployment, 'outbox'>>,
   isWanted: (rule: RuleSummary) => boolean = () => true,
 ): Promise<BusRule[]> {
-  const source = deployment.outbox.environment[ENVIRONMENT.source]
+  const source = deployment.outbox?.environment[ENVIRONMENT.source]
   const read = async (rule: Rule): Promise<BusRule[]> => {
     const summary = summarizeRule(rule, source)
     if (!isWanted(summary)) return []

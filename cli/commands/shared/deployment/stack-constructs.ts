@@ -10,8 +10,17 @@ import { queueName } from './consumer-queue.js'
 import { RULE, SUBSCRIBER } from './deployed-route.js'
 
 /** A consumer as its stack lists it. Any of its parts may have been deleted since. */
+export interface ConsumerParts {
+  readonly prefix: string
+  readonly undeliveredQueueNames: readonly string[]
+  readonly rule?: { readonly name: string; readonly bus: string }
+  readonly subscriberArn?: string
+}
+
+/** A listed consumer, in relation to one outbox. */
 export interface ConsumerConstruct {
   readonly prefix: string
+  readonly parts: ConsumerParts
   /** The outbox whose construct contains the consumer, as it does by default. */
   readonly parent: 'this outbox' | 'another outbox' | 'none'
   readonly undeliveredQueueNames: readonly string[]
@@ -23,11 +32,27 @@ export interface ConsumerConstruct {
 
 export function listConsumerConstructs(stack: StackContents, outbox: OutboxResources): ConsumerConstruct[] {
   const { classic, custom } = outboxBuses(outbox)
-  const [outboxes, consumers] = [listPrefixes(stack, OUTBOX_MARK), listPrefixes(stack, CONSUMER_MARK)]
+  const outboxes = listPrefixes(stack, OUTBOX_MARK)
   const sweeper = stack.resources.find((one) => one.PhysicalResourceId === outbox.sweeperFunctionName)
   const thisOutbox = sweeper && findInnermost(outboxes, sweeper.LogicalResourceId)
-  return consumers.filter(Boolean).map((prefix) => {
+  return listConsumerParts(stack).map((parts) => {
+    const { prefix, undeliveredQueueNames, rule, subscriberArn } = parts
     const parent = findInnermost(outboxes, prefix)
+    return {
+      prefix,
+      parts,
+      parent: parent === undefined ? 'none' : parent === thisOutbox ? 'this outbox' : 'another outbox',
+      undeliveredQueueNames,
+      ruleName:
+        rule && classic !== undefined && busName(rule.bus) === busName(classic) ? rule.name : undefined,
+      subscriberArn: custom === undefined ? undefined : subscriberArn,
+    }
+  })
+}
+
+export function listConsumerParts(stack: StackContents): ConsumerParts[] {
+  const consumers = listPrefixes(stack, CONSUMER_MARK)
+  return consumers.filter(Boolean).map((prefix) => {
     const queueUrls = stack.physicalIds(
       'AWS::SQS::Queue',
       ({ LogicalResourceId = '' }) => CONSUMER_MARK.exec(LogicalResourceId)?.[1] === prefix,
@@ -39,13 +64,8 @@ export function listConsumerConstructs(stack: StackContents, outbox: OutboxResou
       SUBSCRIBER,
       (one) => findInnermost(consumers, one.LogicalResourceId) === prefix,
     )
-    return {
-      prefix,
-      parent: parent === undefined ? 'none' : parent === thisOutbox ? 'this outbox' : 'another outbox',
-      undeliveredQueueNames: queueUrls.map(queueName),
-      ruleName: classic !== undefined && busName(bus) === busName(classic) ? ruleName : undefined,
-      subscriberArn: custom === undefined ? undefined : subscriberArn,
-    }
+    const rule = ruleName === undefined ? undefined : { name: ruleName, bus }
+    return { prefix, undeliveredQueueNames: queueUrls.map(queueName), rule, subscriberArn }
   })
 }
 

@@ -12,7 +12,7 @@ import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings } from '../aws/mappings.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
-import type { Deployment } from './deployment.js'
+import type { Scope } from './deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from './routes.js'
 import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
 
@@ -27,12 +27,12 @@ import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
  * @throws the SDK's error
  */
 export async function findQueueInStack(
-  deployment: Deployment,
+  scope: Scope,
   stack: string,
   name: string,
   requested?: string,
 ): Promise<string> {
-  const consumers = await searchConsumers(deployment, stack, name)
+  const consumers = await searchConsumers(scope, stack, name)
   const [fn, other] = consumers.filter(({ consumer }) => consumer === name)
   const names = [...new Set(consumers.map(({ consumer }) => consumer))].sort().join(', ')
   if (fn === undefined)
@@ -44,7 +44,7 @@ export async function findQueueInStack(
     throw new CliError(
       `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
     )
-  const arns = fn.mayLackMapping ? await listMappedQueues(deployment.clients, fn) : fn.queueArns
+  const arns = fn.mayLackMapping ? await listMappedQueues(scope.clients, fn) : fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
   const [arn, another] =
     wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
@@ -63,7 +63,7 @@ export async function findQueueInStack(
       `Consumer ${name} of stack ${stack} reads several queues: choose the one that its rule fills with --to-queue <url>. They are ${queues}`,
     )
   // If the consumer's own mapping is gone, the function's only queue is another one.
-  if (fn.mayLackMapping && wanted === undefined && !(await isRouted(deployment, name, arn)))
+  if (fn.mayLackMapping && wanted === undefined && !(await isRouted(scope, name, arn)))
     throw new CliError(
       `A mapping of stack ${stack} is gone or cannot be read. If ${queues} is the queue of consumer ${name}, pass its URL with --to-queue`,
     )
@@ -71,8 +71,9 @@ export async function findQueueInStack(
 }
 
 /** Whether the consumer's rule or subscriber is known to lead to this queue. */
-function isRouted(deployment: Deployment, name: string, queueArn: string): Promise<boolean> {
-  return findSubscribedRoutes(deployment, null).then(
+async function isRouted(scope: Scope, name: string, queueArn: string): Promise<boolean> {
+  if (scope.outbox === undefined) return false
+  return findSubscribedRoutes(scope, null).then(
     ({ routes }) => routes.some((route) => route.name === name && route.queueArn === queueArn),
     () => false,
   )
@@ -105,16 +106,12 @@ interface StackConsumer {
  * The consumers to choose from. The search stops at the first group that has the name: the stack's functions that read a
  * queue, then those of its nested stacks, then all of the stack's functions.
  */
-async function searchConsumers(
-  deployment: Deployment,
-  stack: string,
-  name: string,
-): Promise<StackConsumer[]> {
-  const { clients, outbox } = deployment
+async function searchConsumers(scope: Scope, stack: string, name: string): Promise<StackConsumer[]> {
+  const { clients, outbox } = scope
   const isNotRelayMapping: ResourceTest = ({ PhysicalResourceId }) =>
-    PhysicalResourceId !== outbox.relayMappingId
+    PhysicalResourceId !== outbox?.relayMappingId
   const isNamed = ({ consumer }: StackConsumer): boolean => consumer === name
-  const root = await deployment.stack(stack)
+  const root = await scope.stack(stack)
   const own = await findQueueReaders(clients, root, isNotRelayMapping)
   if (own.some(isNamed)) return own
   const nested: StackConsumer[] = []
@@ -126,7 +123,7 @@ async function searchConsumers(
   return [...functions.flatMap((fn) => toConsumer(fn, [], true)), ...nested]
 }
 
-const MAPPING = 'AWS::Lambda::EventSourceMapping'
+export const MAPPING = 'AWS::Lambda::EventSourceMapping'
 
 /** The stack's consumers whose function reads a queue. @param isWanted chooses the mappings @throws the SDK's error */
 export async function findQueueReaders(

@@ -8,20 +8,19 @@
 //    contains it. Unless the outbox is the only one in that stack, this is a presumption. `status` lists such a
 //    consumer, but no command fails because of it, or acts on it by name alone.
 
-import { OUTBOX_MARK, PART } from '../../../../lib/deployed-names.js'
+import { OUTBOX_MARK } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { CliError, isDenied } from '../../errors.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { ConsumerStack, StackRelation, Unsearched } from './consumer-stacks.js'
+import { describeRoute, readDeployedRoute } from './consumers-in-stack.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
-import { type ConsumerConstruct, isPart, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
-import { findQueueReaders } from './stack-consumers.js'
+import { type ConsumerConstruct, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
 import type { Reach } from './stack-history.js'
 
 interface Candidate extends ConsumerConstruct {
@@ -78,7 +77,7 @@ export async function findUnconnected(
   return found
 }
 
-function hasRoute({ routes, unread }: FoundConsumers, consumer: ConsumerConstruct): boolean {
+export function hasRoute({ routes, unread }: FoundConsumers, consumer: ConsumerConstruct): boolean {
   const { undeliveredQueueNames, ruleName, subscriberArn } = consumer
   return (
     routes.some(({ undeliveredArns }) =>
@@ -112,38 +111,8 @@ async function mayHaveBeenOnBus(
   return live === undefined || live.eventBusArn === outboxBuses(deployment.outbox).custom
 }
 
-/** Undefined if the route was last deployed beyond the reach, or the role may not read the stack's events. */
-async function readDeployedRoute(
-  deployment: Deployment,
-  { stack, undeliveredQueueNames, reach }: Candidate,
-): Promise<DeployedRoute | undefined> {
-  const history = await deployment.history(stack.name, reach).catch((error: unknown): undefined => {
-    if (!isDenied(error)) throw error
-  })
-  return history?.changes
-    .flatMap(({ route, status }) =>
-      route?.consumer === undefined || status.startsWith('DELETE_') ? [] : route,
-    )
-    .find(({ targets }) => undeliveredQueueNames.includes(queueName(targets[0]?.undeliveredArn ?? '')))
-}
-
 function takesOutboxEvents({ bus, pattern }: DeployedRoute, outbox: OutboxResources): boolean {
   const { classic = '', custom } = outboxBuses(outbox)
   const source = outbox.environment[ENVIRONMENT.source]
   return [busName(classic), custom].includes(bus) && matchPatterns([pattern], { source }) !== 'no'
-}
-
-/** The mapping leads to the consumer's name and queue. If the mapping is gone or is the app's own, the deployed route does. */
-async function describeRoute(deployment: Deployment, consumer: Candidate): Promise<ConsumerRoute> {
-  const { stack, prefix, undeliveredQueueNames } = consumer
-  const [reader] = await findQueueReaders(deployment.clients, stack, isPart(prefix, PART.mapping))
-  const deployed = reader === undefined ? await readDeployedRoute(deployment, consumer) : undefined
-  const name = reader?.consumer ?? deployed?.consumer
-  const queueArn = reader?.queueArns[0] ?? deployed?.targets[0]?.arn
-  if (name === undefined || queueArn === undefined)
-    throw new CliError(
-      `the bus does not lead to the consumer ${prefix}, and its mapping is gone or cannot be read: see docs/operations.md#reconnect-a-consumer`,
-    )
-  const undeliveredArns = undeliveredQueueNames.map((queue) => queueArn.replace(/[^:]+$/, queue))
-  return { name, queueArn, undeliveredArns, patterns: [undefined] }
 }

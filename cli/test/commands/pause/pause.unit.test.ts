@@ -8,6 +8,7 @@ import { PAUSE_PRINTER } from '../../../commands/pause/report.js'
 import type { Goal, SwitchState } from '../../../commands/pause/switches.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
+import { createDeployment } from '../../../commands/shared/deployment/deployment.js'
 
 /**
  * Applies a plan whose parts go through these states, one for each read. The last one stays.
@@ -29,7 +30,7 @@ async function apply(
     const turn = async () => turns.push(`${name} ${state}`) > refusals
     return { name, kind: 'mapping', id: name, functionName: name, state, isChanged: false, read, turn }
   })
-  const operation = pauseOrResume(goal, clients, {} as OutboxResources, {}, new FakeClock())
+  const operation = pauseOrResume(goal, createDeployment(clients, {} as OutboxResources), {}, new FakeClock())
   const { error, parts: after } = await operation.apply(
     { goal, outbox: 'outbox', consumer: null, parts, otherReaders: [] },
     { ...UNATTENDED, isInterrupted: () => turns.length >= interruptAfter },
@@ -102,7 +103,8 @@ function setUpMappings(...ids: string[]) {
   })
   const names = { relayMappingId: 'own', relayFunctionName: 'relay', sweeperFunctionName: 'sweeper' }
   const outbox = { ...names, stack: 'Shop', environment: {} } as OutboxResources
-  return (goal: Goal) => pauseOrResume(goal, clients, outbox, {}, new FakeClock()).select(UNATTENDED)
+  return (goal: Goal) =>
+    pauseOrResume(goal, createDeployment(clients, outbox), {}, new FakeClock()).select(UNATTENDED)
 }
 
 it("does not choose between two mappings to resume if the stack's is gone", async () => {

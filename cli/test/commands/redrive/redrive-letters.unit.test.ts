@@ -214,8 +214,12 @@ describe('a FIFO group whose first ten letters died again', () => {
 })
 
 describe('a dead letter of a consumer with `hold`', () => {
-  function withRow(version: number) {
-    const setup = setUpDeadLetters([versioned('a3', START)], [], { isFifo: false, hasHold: true })
+  function withRow(version: number, foreignStack?: string) {
+    const setup = setUpDeadLetters([versioned('a3', START)], [], {
+      isFifo: false,
+      hasHold: true,
+      foreignStack,
+    })
     const event = thingHappened.create({ aggregateId: 'a', data: { text: 'x' } })
     const row = {
       pk: 'OUTBOX#Order#a',
@@ -245,6 +249,13 @@ describe('a dead letter of a consumer with `hold`', () => {
     const { redrive, sent } = withRow(4)
     expect((await redrive()).code).toBe(0)
     expect(sent).toEqual(['a3'])
+  })
+
+  it("is sent with a warning if the table's rows are another service's", async () => {
+    const { redrive, sent, notes } = withRow(1, 'Depot')
+    await redrive()
+    expect(sent).toEqual(['a3'])
+    expect(notes.join()).toContain('Only the dead letters were checked')
   })
 
   it('stays dead if the rows cannot be read', async () => {

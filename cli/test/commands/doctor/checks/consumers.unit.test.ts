@@ -73,7 +73,9 @@ it('suggests `skip` only for a consumer with `hold`', () => {
 })
 
 it("names the consumer's stack in each command, if that is needed to find the consumer", () => {
-  const findings = findingsOf({ ...mail, undelivered: 1, mapping: 'Disabled' }, true, undefined, 'Team')
+  const findings = findingsOf({ ...mail, undelivered: 1, mapping: 'Disabled' }, true, undefined, {
+    consumerStack: 'Team',
+  })
   expect(findings.flatMap(({ mend }) => mend?.match(/`.*?`/g))).toEqual(
     Array(4).fill(expect.stringContaining('Mail --consumer-stack Team')),
   )

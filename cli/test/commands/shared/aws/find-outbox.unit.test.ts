@@ -45,6 +45,7 @@ function find(
     .callsFake(({ StackName }) => ({
       StackResourceSummaries: Object.keys(stacks[StackName] ?? {}).map((PhysicalResourceId) => ({
         ResourceType: 'AWS::Lambda::Function',
+        LogicalResourceId: PhysicalResourceId,
         PhysicalResourceId,
       })),
     }))
@@ -157,4 +158,14 @@ describe('findOutbox', () => {
     )
     expect(requireResource({ ...outbox, eventBusArn: 'bus' }, 'eventBusArn')).toBe('bus')
   })
+})
+
+it("names a local cloud's stacks that have only consumers", async () => {
+  const consumer = { MailUndeliveredQueue0BADCAFE: {} }
+  await expect(find({ Roles: {}, Depot: consumer }, { local: true })).rejects.toMatchObject({
+    stackName: 'Depot',
+  })
+  await expect(find({ Post: consumer, Depot: consumer }, { local: true })).rejects.toThrow(
+    'choose one of Post, Depot with --stack',
+  )
 })
