@@ -2,16 +2,16 @@
 
 import type { Rule } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { hasStalledAlarm } from '../../shared/aws/alarms.js'
 import { busName, outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { matchPatterns } from '../../shared/aws/pattern-match.js'
 import type { StackContents } from '../../shared/aws/stack-contents.js'
 import type { Consumer } from '../../shared/deployment/consumer.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { explainUnsearched, findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { readBusRules } from '../../shared/deployment/listeners.js'
+import { mayTakeSources } from '../../shared/deployment/sources.js'
 import { listConsumerConstructs } from '../../shared/deployment/stack-constructs.js'
 import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -25,12 +25,12 @@ export const connections: Check = {
   run: async (context) => {
     if ((await context.consumers().catch(() => undefined)) === undefined) return []
     const { classic } = outboxBuses(context.outbox)
-    const source = context.outbox.environment[ENVIRONMENT.source]
+    const sources = parseSources(context.outbox.environment)
     const answers: Answer[] = []
     if (classic !== undefined)
       for (const rule of await context.rules()) {
         const name = consumerIn(rule.Description)
-        if (name !== undefined && matchPatterns([parseJson(rule.EventPattern)], { source }) !== 'no')
+        if (name !== undefined && mayTakeSources(parseJson(rule.EventPattern), sources))
           answers.push(...(await checkRule(name, rule, classic, context)))
       }
     return [...answers, ...(await findDeletedRoutes(context))]

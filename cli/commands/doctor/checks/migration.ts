@@ -1,12 +1,14 @@
 // Checks whether it is safe to take the next step in a migration from a classic bus to a custom one.
+
 import type { Rule } from '@aws-sdk/client-eventbridge'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
+import { mayTakeSources } from '../../shared/deployment/sources.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
 
@@ -30,10 +32,10 @@ export const classicRules: Check = {
       .map(({ targetArn }) => targetArn)
     const routes = await routesOf(context)
     const moved = routes.filter(({ targetArn }) => subscribed.includes(targetArn))
-    const source = context.outbox.environment[ENVIRONMENT.source]
+    const sources = parseSources(context.outbox.environment)
     const left = routes.filter(
       (route) =>
-        !moved.includes(route) && (source === undefined || route.sources?.includes(source) !== false),
+        !moved.includes(route) && mayTakeSources(route.sources && { source: route.sources }, sources),
     )
     const undelivered = await checkUndelivered(
       context,

@@ -2,17 +2,17 @@
 // the consumers cannot be listed, because the check `consumers` says why.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isDenied } from '../../errors.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
-import { matchPatterns } from '../../shared/aws/pattern-match.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { asRulePattern } from '../../shared/deployment/deployed-route.js'
 import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { findOtherRules, findOtherSubscribers } from '../../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
+import { mayTakeSources } from '../../shared/deployment/sources.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
 import type { DoctorContext } from '../context.js'
 import { describeUncovered } from './uncovered-events.js'
@@ -81,7 +81,8 @@ async function addUncovered(
   const queue = read.find(({ status }) => status.functionName === nameOf(targetArn).split(':')[0])?.status
     .queue
   const route = routes.find(({ queueArn }) => queueName(queueArn) === queue)
-  const source = outbox.environment[ENVIRONMENT.source]
+  // By default, a new consumer hears only the first source.
+  const [source] = parseSources(outbox.environment)
   const uncovered = describeUncovered(pattern, route?.patterns ?? [{ source: source && [source] }])
   if (uncovered.length === 0) return answer
   const consumer = route === undefined ? `a consumer of ${source}` : `the consumer ${route.name}`
@@ -112,12 +113,11 @@ export const otherSubscribers: Check = {
 
 async function ofSubscriber(context: DoctorContext, subscriber: Subscriber): Promise<Answer[]> {
   const { outbox, subscriberDetails } = context
-  const source = outbox.environment[ENVIRONMENT.source]
   const { name, targetArn } = subscriber
   const answer = withoutGuarantee(name, targetArn, '{ handler, queue }')
   try {
     const { description, systemFilter } = await subscriberDetails(subscriber)
-    const isForOthers = matchPatterns([asRulePattern(systemFilter)], { source }) === 'no'
+    const isForOthers = !mayTakeSources(asRulePattern(systemFilter), parseSources(outbox.environment))
     if (isForOthers || consumerIn(description) !== undefined) return []
     return [await addUncovered(answer, asRulePattern(systemFilter), targetArn, context)]
   } catch (error) {

@@ -2,17 +2,17 @@
 
 import type { Rule, Target } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { isDenied } from '../../errors.js'
 import type { Subscriber } from '../aws/custom-bus.js'
-import { matchPatterns } from '../aws/pattern-match.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
 import type { ClassicBus, Deployment } from './deployment.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, listBusSubscribers } from './routes.js'
+import { mayTakeSources } from './sources.js'
 
 interface RuleSummary {
   readonly name: string
@@ -20,7 +20,7 @@ interface RuleSummary {
   readonly pattern: unknown
   readonly isEnabled: boolean
   readonly isOfConsumer: boolean
-  /** False only if its pattern rules out the outbox's source. */
+  /** False only if its pattern rules out the outbox's sources. */
   readonly getsOurEvents: boolean
 }
 
@@ -36,9 +36,9 @@ export async function readBusRules(
   deployment: ClassicBus & Partial<Pick<Deployment, 'outbox'>>,
   isWanted: (rule: RuleSummary) => boolean = () => true,
 ): Promise<BusRule[]> {
-  const source = deployment.outbox?.environment[ENVIRONMENT.source]
+  const sources = parseSources(deployment.outbox?.environment ?? {})
   const read = async (rule: Rule): Promise<BusRule[]> => {
-    const summary = summarizeRule(rule, source)
+    const summary = summarizeRule(rule, sources)
     if (!isWanted(summary)) return []
     try {
       const targets = await deployment.targets(rule)
@@ -60,7 +60,7 @@ export async function readBusRules(
 
 function summarizeRule(
   { Name = '', Arn, Description, EventPattern, State }: Rule,
-  source: string | undefined,
+  sources: readonly string[],
 ): RuleSummary {
   const pattern = parseJson(EventPattern)
   return {
@@ -69,7 +69,7 @@ function summarizeRule(
     pattern,
     isEnabled: State !== 'DISABLED',
     isOfConsumer: consumerIn(Description) !== undefined,
-    getsOurEvents: matchPatterns([pattern], { source }) !== 'no',
+    getsOurEvents: mayTakeSources(pattern, sources),
   }
 }
 

@@ -9,10 +9,9 @@
 //    consumer, but no command fails because of it, or acts on it by name alone.
 
 import { OUTBOX_MARK } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
-import { matchPatterns } from '../aws/pattern-match.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { ConsumerStack, StackRelation, Unsearched } from './consumer-stacks.js'
@@ -20,6 +19,7 @@ import { describeRoute, readDeployedRoute } from './consumers-in-stack.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
+import { mayTakeSources } from './sources.js'
 import { type ConsumerConstruct, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
 import type { Reach } from './stack-history.js'
 
@@ -113,6 +113,5 @@ async function mayHaveBeenOnBus(
 
 function takesOutboxEvents({ bus, pattern }: DeployedRoute, outbox: OutboxResources): boolean {
   const { classic = '', custom } = outboxBuses(outbox)
-  const source = outbox.environment[ENVIRONMENT.source]
-  return [busName(classic), custom].includes(bus) && matchPatterns([pattern], { source }) !== 'no'
+  return [busName(classic), custom].includes(bus) && mayTakeSources(pattern, parseSources(outbox.environment))
 }

@@ -94,7 +94,7 @@ async function run(check: string, given: Given) {
     .on(ListEventSourceMappingsCommand)
     .resolves({ EventSourceMappings: [{ FunctionArn: 'mailer' }] })
     .on(GetFunctionConfigurationCommand)
-    .callsFake(() => ({
+    .callsFake(async () => ({
       Runtime: runtime ?? undefined,
       Environment: { Variables: { [ENVIRONMENT.consumerName]: 'Mail', ...variables } },
     }))
@@ -110,7 +110,11 @@ async function run(check: string, given: Given) {
     keys: { partitionKey: 'pk' },
     ttlAttribute: 'ttl',
     eventBusArn: arn('events', 'event-bus/bus'),
-    environment: { [ENVIRONMENT.source]: 'shop', [ENVIRONMENT.name]: 'Shop' },
+    environment: {
+      [ENVIRONMENT.source]: 'shop',
+      [ENVIRONMENT.additionalSources]: '["post"]',
+      [ENVIRONMENT.name]: 'Shop',
+    },
   })
   const findings = await examine(
     CHECKS.filter(({ name }) => name === check),
@@ -191,6 +195,11 @@ describe('other rules', () => {
     ] as const
     // The disabled rule is read too, because it can lead to another source's consumer that has our dead letters.
     expect(await run('other rules', { rules })).toEqual({ text: 'ok none', calls: 4 })
+  })
+
+  it("lists a rule that takes only one of the outbox's further sources", async () => {
+    const rules = [[{ Name: 'old', EventPattern: '{"source":["post"]}' }, fn]] as const
+    expect((await run('other rules', { rules })).text).toMatch(/^warning old .* the source post/)
   })
 
   it.each<[string | Error, RegExp]>([
