@@ -60,10 +60,13 @@ export class OnlyConsumers extends CliError {
 
 /** Goes by the logical IDs, so that an outbox whose sweeper is gone or cannot be read still counts. */
 function hasOnlyConsumers(stacks: readonly StackContents[]): boolean {
-  const ids = stacks.flatMap(({ resources }) =>
-    resources.map(({ LogicalResourceId = '' }) => LogicalResourceId),
+  return hasMark(stacks, CONSUMER_MARK) && !hasMark(stacks, OUTBOX_MARK)
+}
+
+function hasMark(stacks: readonly StackContents[], mark: RegExp): boolean {
+  return stacks.some(({ resources }) =>
+    resources.some(({ LogicalResourceId = '' }) => mark.test(LogicalResourceId)),
   )
-  return ids.some((id) => CONSUMER_MARK.test(id)) && !ids.some((id) => OUTBOX_MARK.test(id))
 }
 
 /**
@@ -215,6 +218,10 @@ async function searchStack(clients: AwsClients, stack: string, chosen = ''): Pro
   if (all.length > 0) return all
   if (hasOnlyConsumers([root, ...stacks])) throw new OnlyConsumers(stack)
   for (const one of [root, ...stacks]) one.assertReadable()
+  if (hasMark([root, ...stacks], OUTBOX_MARK))
+    throw new CliError(
+      `Stack ${stack} has an outbox, but its sweeper is gone or cannot be read. If your role lacks access, deploy \`outbox.grantOperate(role)\``,
+    )
   return []
 }
 

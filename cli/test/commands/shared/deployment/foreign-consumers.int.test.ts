@@ -8,11 +8,12 @@ import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
 import { setUpCliCloud } from '../../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../../test/support/events.js'
 import type { Finding } from '../../../../commands/doctor/check.js'
+import { registerRunningCloud } from '../../../../commands/running-cloud.js'
 import { useShortPolls } from '../../erase/short-polls.js'
 import { addFunction, signIn } from '../../set-up.js'
 
@@ -29,7 +30,7 @@ const EXTRA_ACTIONS = [
 ]
 
 // `Depot` has only consumers. `Shop` has an outbox, and consumes the bank's events.
-const { cloud, queues } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
+const { cloud, folder, queues } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const { eventBus } = outbox
   const [depot, roles] = [new Stack(shop.node.root, 'Depot'), new Stack(shop.node.root, 'Roles')]
   const define = (name: string) => defineConsumer(name, { events: [thingHappened], effects: 'repeatable' })
@@ -144,8 +145,23 @@ it.each(['verify', 'drop --consumer Books --all --yes', 'list', 'pause --yes', '
   },
 )
 
+it('works with --local', async () => {
+  onTestFinished(await registerRunningCloud(folder, cloud))
+  const { out } = await runCli(['status', '--json', '--stack', 'Depot', '--local', folder])
+  expect(JSON.parse(out)).toEqual({
+    outbox: null,
+    stack: 'Depot',
+    region: cloud.region,
+    consumers: ['Audit', 'Books', 'Stock'].map((name) => expect.objectContaining({ name, error: null })),
+    consumersError: null,
+  })
+})
+
 it('does not pass a stack whose outbox the role cannot read', async () => {
-  expect(await run('Checker', 'Shop', 'doctor')).toMatchObject({ code: 1, out: '' })
+  expect(await run('Checker', 'Shop', 'doctor')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('outbox.grantOperate'),
+  })
 })
 
 it("warns about the outbox's stack's consumers of other events, and about an old rule's other sources", async () => {
