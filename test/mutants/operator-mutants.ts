@@ -82,14 +82,14 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: "the check of a dead letter's source before it is erased",
     file: 'cli/commands/erase/whose-letters.ts',
-    text: 'from !== undefined && from === source',
+    text: 'source === undefined ? isCertain : sources.includes(source)',
     instead: 'true',
     killedBy: 'cli/test/commands/erase/whose-letters.unit.test.ts',
   },
   {
     without: "the check of a consumer's rule before a letter without a source is erased",
     file: 'cli/commands/erase/whose-letters.ts',
-    text: 'matchesOnly(pattern, source))',
+    text: 'takesOnlySources(pattern, sources))',
     instead: 'true)',
     killedBy: 'cli/test/commands/erase/whose-letters.unit.test.ts',
   },

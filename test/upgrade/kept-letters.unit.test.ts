@@ -163,7 +163,8 @@ describe('after a rollback', () => {
   it("an aggregate's letters are found, read whole and removed, as `redrive` and `erase` do it", async () => {
     const { move, oldSource, stillDead } = setUp([versioned('a2')])
     await move('new', 'a1', 'a2', 'b1')
-    const wanted = { aggregate: ORDER_A, source: 'shop', patterns: [{ source: ['shop'] }] }
+    // The released code reads `source`, but has today's types here.
+    const wanted = { aggregate: ORDER_A, source: 'shop', sources: ['shop'], patterns: [{ source: ['shop'] }] }
     const { ours } = released.whoseLetters((await oldSource.survey()).letters, wanted)
     const bodies = await removeAll(oldSource, ours, true)
     expect([bodies, stillDead()]).toEqual([[versioned('a1').Body, versioned('a2').Body], ['b1']])

@@ -8,7 +8,7 @@ import {
   type Line,
 } from '../../../lib/archive/archive-eraser.js'
 import { paginate } from '../../../lib/aws/paginate.js'
-import { ENVIRONMENT } from '../../../lib/environment.js'
+import { ENVIRONMENT, parseSources } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { archivePrefix } from '../../../lib/store/layout.js'
 import { parseJson } from '../../../lib/util/json.js'
@@ -146,7 +146,8 @@ async function searchFolder(
   if (Contents.length === 0) return []
   const place = `archive folder ${folder}`
   notes.copies.push({ place, holds: 'events', expires: 'when you or a lifecycle rule delete them' })
-  const isOfSource = (line: Line): boolean => line['source'] === outbox.environment[ENVIRONMENT.source]
+  const sources = parseSources(outbox.environment)
+  const isOfSource = (line: Line): boolean => sources.some((source) => source === line['source'])
   const { eventIds, problems } = await new ArchiveEraser({
     client,
     bucket,

@@ -1,4 +1,4 @@
-import { ENVIRONMENT } from '../../../lib/environment.js'
+import { parseSources } from '../../../lib/environment.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
@@ -127,7 +127,7 @@ interface Chooser {
 }
 
 function chooser({ aggregate, outbox, notes }: Erasure, route: LettersRoute, consumer: Consumer): Chooser {
-  const wanted = { aggregate, patterns: route.unsourced, source: outbox.environment[ENVIRONMENT.source] }
+  const wanted = { aggregate, patterns: route.unsourced, sources: parseSources(outbox.environment) }
   const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
   const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
   const select = (letters: readonly Letter[]): Letter[] =>

@@ -1,12 +1,12 @@
 import { groupBy } from '../../../lib/util/collections.js'
-import { isPlainObject } from '../../../lib/util/json.js'
 import type { AggregateName } from '../arguments.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
+import { takesOnlySources } from '../shared/deployment/sources.js'
 
 interface Wanted {
   readonly aggregate: AggregateName
-  /** The outbox's source. */
-  readonly source: string | undefined
+  /** The outbox's sources. */
+  readonly sources: readonly string[]
   /** The patterns of the rules that may put an event without its source into the consumer's queue. */
   readonly patterns: readonly unknown[]
 }
@@ -23,20 +23,19 @@ const MAX_NAMED_LETTERS = 5
 /**
  * Never guesses. A consumer's own rule can match several sources, and another service may have an aggregate of the same
  * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if such a rule is known, and none
- * matches another source. `aggregateIdPath` is not used, because it may name another ID.
+ * matches a foreign source. `aggregateIdPath` is not used, because it may name another ID.
  */
-export function whoseLetters(letters: readonly Letter[], { aggregate, source, patterns }: Wanted): Verdict {
-  const isCertain = patterns.length > 0 && patterns.every((pattern) => matchesOnly(pattern, source))
-  const onlySource = isCertain ? source : undefined
+export function whoseLetters(letters: readonly Letter[], { aggregate, sources, patterns }: Wanted): Verdict {
+  const isCertain = patterns.length > 0 && patterns.every((pattern) => takesOnlySources(pattern, sources))
   const ours: Letter[] = []
   const doubtful: { readonly id: string; readonly why: string }[] = []
   for (const letter of letters) {
-    const { writtenFor, source: from = onlySource } = letter
+    const { writtenFor, source } = letter
     const id = letterId(letter.shown)
     if (writtenFor === undefined) doubtful.push({ id, why: 'it names no aggregate' })
     else if (!isSame(writtenFor, aggregate)) continue
-    else if (from !== undefined && from === source) ours.push(letter)
-    else doubtful.push({ id, why: `its source is ${from ?? 'unknown'}` })
+    else if (source === undefined ? isCertain : sources.includes(source)) ours.push(letter)
+    else doubtful.push({ id, why: `its source is ${source ?? 'unknown'}` })
   }
   const doubts = [...groupBy(doubtful, ({ why }) => why)].map(([why, some]) => {
     const ids = some.slice(0, MAX_NAMED_LETTERS).map(({ id }) => id)
@@ -49,9 +48,4 @@ export function whoseLetters(letters: readonly Letter[], { aggregate, source, pa
 /** The type and the ID are compared separately. As one text, `a/b` with `c` would equal `a` with `b/c`. */
 function isSame(a: AggregateName, b: AggregateName): boolean {
   return a.aggregateType === b.aggregateType && a.aggregateId === b.aggregateId
-}
-
-function matchesOnly(pattern: unknown, source: string | undefined): boolean {
-  const sources = isPlainObject(pattern) ? pattern['source'] : undefined
-  return Array.isArray(sources) && sources.every((one) => one === source)
 }

@@ -31,7 +31,7 @@ import {
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
 import { describeDrop, type Outcome } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
-import { isoTime } from '../text.js'
+import { isoTime, plural } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
 
 /**
@@ -64,6 +64,7 @@ export async function readHistory(
   // Of several mentions of an event, the last one counts.
   const mentions = [...eventsWithoutRows(consumers, drops), ...archive.events, ...table.events]
   const distinct = [...new Map(mentions.map((event) => [event.eventId, event])).values()]
+  hints.push(...consumers.flatMap((consumer) => describeForeignLetters(consumer, distinct)))
   const found = inHistoryOrder(distinct.filter((event) => isInRange(event, options)))
   if (found.length > options.limit)
     gaps.add(`There are older events than these ${options.limit}. Raise --limit.`)
@@ -184,7 +185,7 @@ function eventsWithoutRows(
     return [{ eventId, type: eventType ?? undefined, occurredAt, ...status }]
   })
   const ofLetters = consumers
-    .flatMap(({ letters, isShared }) => (isShared ? [] : letters))
+    .flatMap(({ letters, foreignLetters }) => letters.filter((letter) => !foreignLetters?.includes(letter)))
     .flatMap((letter): FoundEvent[] => {
       const { eventId, type, occurredAt } = letter
       return eventId === null
@@ -192,6 +193,20 @@ function eventsWithoutRows(
         : [{ eventId, type: type ?? undefined, occurredAt, position: positionIn(letter), ...gone }]
     })
   return [...ofDrops, ...ofLetters]
+}
+
+function describeForeignLetters(
+  { name, foreignLetters = [] }: ConsumerEvidence,
+  events: readonly FoundEvent[],
+): string[] {
+  const { length } = foreignLetters.filter(
+    (letter) => !events.some(({ eventId }) => eventId === letter.eventId),
+  )
+  return length === 0
+    ? []
+    : [
+        `Left out ${plural(length, 'dead letter')} of ${name} that may be about another service's aggregate of this name.`,
+      ]
 }
 
 /** Rows expire oldest first, so the versions show whether any can be missing. */

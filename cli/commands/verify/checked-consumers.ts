@@ -4,7 +4,7 @@ import { type Consumer, explainReadError } from '../shared/deployment/consumer.j
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { CONCURRENT_CONSUMERS, listBusSubscribers } from '../shared/deployment/routes.js'
-import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { plural } from '../text.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
@@ -39,6 +39,7 @@ export async function findCheckedConsumers(
 ): Promise<{
   readonly checkedConsumers: CheckedConsumer[]
   readonly unchecked: UncheckedConsumer[]
+  readonly covered: Pick<FoundSubscriptions, 'subscriptions' | 'unread'>
   readonly stacks: readonly string[]
   readonly gaps: readonly string[]
 }> {
@@ -68,6 +69,7 @@ export async function findCheckedConsumers(
       ...found.filter((one) => 'error' in one),
       ...unread.map(({ name, error }) => ({ name, error: error.message })),
     ],
+    covered: { subscriptions, unread },
     stacks,
     gaps: [
       ...edited.map(

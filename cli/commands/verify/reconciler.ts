@@ -33,6 +33,7 @@ export type ReconciledConsumer = CheckedConsumer & ReconcileResult
 export class Reconciler {
   events = 0
   readonly unwanted: Map<string, UnwantedType> = new Map()
+  readonly typesBySource: Map<string, Set<string>> = new Map()
   readonly failed: UncheckedConsumer[] = []
   readonly #context: VerifyContext
   readonly #reconcilers: Map<CheckedConsumer, ConsumerReconciler> = new Map()
@@ -60,6 +61,8 @@ export class Reconciler {
     for (const row of page) {
       const content = { source: row.source, type: row.eventType, detail: row.detail }
       const event = toCheckedEvent(row)
+      const types = this.typesBySource.get(row.source) ?? new Set()
+      this.typesBySource.set(row.source, types.add(row.eventType))
       let hasHandler = false
       for (const [{ subscription }, events] of subscribed) {
         const expectation = expectedDelivery(subscription, content, event.publishedAt)

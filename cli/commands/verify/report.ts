@@ -49,7 +49,8 @@ export const RESEND_PRINTER: Printer<Findings, Resent[]> = {
 }
 
 /** Each section ends with an empty line. */
-function findingLines({ since, until, events, stacks, consumers, unwanted, gaps }: Verification): string[] {
+function findingLines(verification: Verification): string[] {
+  const { since, until, events, stacks, consumers, foreignConsumers = [], unwanted, gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
     ({ type, schemaVersion, events: count }) =>
@@ -74,6 +75,10 @@ function findingLines({ since, until, events, stacks, consumers, unwanted, gaps 
     section(
       'No consumer names these types. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type or an outdated filter:',
       types,
+    ),
+    section(
+      "These get only other services' events. Check them with `doctor` here, and with `verify` on the sender's stack if it has an outbox:",
+      foreignConsumers,
     ),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines.map(printable), '']))

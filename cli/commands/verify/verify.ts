@@ -22,6 +22,7 @@ import { findCheckedConsumers } from './checked-consumers.js'
 import { CONCURRENT_BATCHES } from './consumer-reconciler.js'
 import { describeOtherReader, toConsumerResult, toFailedResult } from './consumer-result.js'
 import type { VerifyContext } from './options.js'
+import { findOtherConsumers } from './other-consumers.js'
 import { type ReconciledConsumer, Reconciler } from './reconciler.js'
 import { findUnpublishedGaps } from './unpublished.js'
 import type { ConsumerResult, Verification } from './verification.js'
@@ -62,11 +63,18 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
   )
   await pMap(pages, (page) => reconciler.addEvents(page), { concurrency: CONCURRENT_BATCHES })
   const reconciled = await reconciler.finish(feedback)
+  const { typesBySource } = reconciler
+  const others = await findOtherConsumers(context, deployment, {
+    since,
+    covered: search.covered,
+    typesBySource,
+  })
 
   const failed = [...search.unchecked, ...reconciler.failed]
   const consumers = [...reconciled.map(toConsumerResult), ...failed.map(toFailedResult)]
-  const gaps = [...rows.gaps, ...unpublished, ...search.gaps]
+  const gaps = [...rows.gaps, ...unpublished, ...search.gaps, ...others.gaps]
   if (consumers.length === 0) gaps.push('Found no consumer.')
+  const hasCheckedAll = options.consumer === undefined && failed.length + others.gaps.length === 0
   return {
     verification: {
       outbox: outbox.name,
@@ -77,8 +85,8 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
       complete: gaps.length === 0 && consumers.every(isAccountedFor),
       stacks: search.stacks,
       consumers,
-      unwanted:
-        options.consumer === undefined && failed.length === 0 ? [...reconciler.unwanted.values()] : [],
+      ...(others.foreign.length > 0 && { foreignConsumers: others.foreign }),
+      unwanted: hasCheckedAll ? [...reconciler.unwanted.values()] : [],
       gaps,
       errors: [
         ...failed.map(({ name, error }) => `${name} was not checked: ${error}`),

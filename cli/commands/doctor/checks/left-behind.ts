@@ -79,7 +79,7 @@ async function stillListening(
   for (const { address, leftAt } of leftovers.filter(
     (one) => one.kind === 'source' && clock.now() - one.leftAt < RECENT,
   )) {
-    const { routes = [] } = (await findSubscribedRoutes(context, address).catch(() => undefined)) ?? {}
+    const { routes = [] } = (await findSubscribedRoutes(context, [address]).catch(() => undefined)) ?? {}
     for (const { name } of routes.filter((one) => !known.some(({ queueArn }) => queueArn === one.queueArn)))
       answers.push(
         problem(

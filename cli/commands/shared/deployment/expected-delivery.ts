@@ -8,6 +8,7 @@
 import { type Match, type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
 import { some } from '../aws/pattern-operators.js'
 import type { ConsumerRoute } from './routes.js'
+import { listDefaultNames } from './sources.js'
 import type { StackDeployment } from './stack-history.js'
 
 /** What a consumer was subscribed to, from one deployment to the next. */
@@ -35,8 +36,8 @@ export interface Subscription extends ConsumerRoute {
   readonly stack: string
   /** Newest first. The periods continue through a rename or a move. */
   readonly periods: readonly Period[]
-  /** The outbox's sources, newest first. */
-  readonly sources: readonly { readonly from: number; readonly source: string }[]
+  /** The outbox's sources over time, newest first. Each list begins with the default source. */
+  readonly sources: readonly { readonly from: number; readonly listed: readonly string[] }[]
   /** Since when the consumer has had today's name, queue and inbox table. */
   readonly sameInboxSince: number
   /** The deployments that changed the function, newest first, including those that were rolled back. */
@@ -91,10 +92,11 @@ export function expectedDelivery(
 
 /** A consumer that was left on a former source gets nothing. That proves no loss: another outbox may have that source now. */
 function listensToFormerSource({ periods: [today], sources }: Subscription, event: MatchedEvent): boolean {
+  if (sources.length <= 1) return false
+  const names = listDefaultNames(sources.map(({ listed }) => listed))
   return (
-    sources.length > 1 &&
-    sources.some(({ source }) => source === event.source) &&
-    sources.some(({ source }) => matchPeriod(today, [{ ...event, source }]) !== 'no')
+    names.includes(event.source ?? '') &&
+    names.some((source) => matchPeriod(today, [{ ...event, source }]) !== 'no')
   )
 }
 
@@ -137,9 +139,11 @@ function withRenamedSource(
   sources: Subscription['sources'],
   at: number = Number.POSITIVE_INFINITY,
 ): MatchedEvent[] {
-  const source = sources.find(({ from }) => from <= at)?.source ?? event.source
-  const isFormer = source !== event.source && sources.some((one) => one.source === event.source)
-  return isFormer ? [event, { ...event, source }] : [event]
+  const { source = '' } = event
+  const then = sources.find(({ from }) => from <= at)?.listed
+  if (then === undefined || then.includes(source)) return [event]
+  const isRenamed = listDefaultNames(sources.map(({ listed }) => listed)).includes(source)
+  return isRenamed ? [event, { ...event, source: then[0] }] : [event]
 }
 
 function matchAny(patterns: readonly unknown[], variants: readonly MatchedEvent[]): Match {

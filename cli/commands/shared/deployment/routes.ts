@@ -2,7 +2,7 @@
 // bus, or a subscriber on a custom bus. Its description names the consumer, in the same words in every release.
 
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { Subscriber } from '../aws/custom-bus.js'
@@ -40,19 +40,19 @@ type RouteResult = ConsumerRoute | UnreadRoute
 export const CONCURRENT_CONSUMERS = 5
 
 /**
- * The consumers in this account that subscribe to a source, sorted by name.
+ * The consumers in this account that subscribe to any of these sources, sorted by name.
  *
- * @param source null for all consumers on the bus. @default - the outbox's, or all if that is not known
+ * @param sources null for all consumers on the bus. @default - the outbox's, or all if they are not known
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
 export async function findSubscribedRoutes(
   deployment: Deployment,
-  source: string | null = deployment.outbox.environment[ENVIRONMENT.source] ?? null,
+  sources: readonly string[] | null = parseSources(deployment.outbox.environment),
 ): Promise<FoundConsumers> {
   requireResource(deployment.outbox, 'eventBusArn')
   const found = [
-    ...(await findByRules(deployment, source)),
-    ...(await findBySubscribers(deployment, source)),
+    ...(await findByRules(deployment, sources ?? [])),
+    ...(await findBySubscribers(deployment, sources ?? [])),
   ].sort((a, b) => a.name.localeCompare(b.name))
   const byQueue = groupBy(
     found.filter((one) => 'queueArn' in one),
@@ -69,12 +69,12 @@ export async function findSubscribedRoutes(
   }
 }
 
-async function findByRules(deployment: Deployment, source: string | null): Promise<RouteResult[]> {
+async function findByRules(deployment: Deployment, sources: readonly string[]): Promise<RouteResult[]> {
   const found = await mapConcurrently(
     await deployment.rules(),
     async (rule): Promise<RouteResult[]> => {
       const name = consumerIn(rule.Description)
-      if (name === undefined || !mayMatch(rule.EventPattern, 'source', source)) return []
+      if (name === undefined || !mayMatch(rule.EventPattern, 'source', sources)) return []
       try {
         const targets = await deployment.targets(rule)
         const target = targets.find(({ Id }) => Id === CONSUMER_TARGET_ID)
@@ -97,7 +97,7 @@ export async function listBusSubscribers({ outbox, accountSubscribers }: Deploym
     : (await accountSubscribers()).filter(({ eventBusArn }) => eventBusArn === custom)
 }
 
-async function findBySubscribers(deployment: Deployment, source: string | null): Promise<RouteResult[]> {
+async function findBySubscribers(deployment: Deployment, sources: readonly string[]): Promise<RouteResult[]> {
   const found = await mapConcurrently(
     (await listBusSubscribers(deployment)).filter(({ targetArn }) => targetArn.split(':')[2] === 'sqs'),
     async (subscriber): Promise<RouteResult[]> => {
@@ -105,7 +105,7 @@ async function findBySubscribers(deployment: Deployment, source: string | null):
         const { description, systemFilter, dataFilter, undeliveredArn } =
           await deployment.subscriberDetails(subscriber)
         const name = consumerIn(description)
-        if (name === undefined || !mayMatch(systemFilter, 'aws:Source', source)) return []
+        if (name === undefined || !mayMatch(systemFilter, 'aws:Source', sources)) return []
         return [
           createRoute(name, subscriber.targetArn, undeliveredArn, asRulePattern(systemFilter, dataFilter)),
         ]
@@ -133,9 +133,9 @@ function createRoute(
 }
 
 /** False only if the pattern lists other sources, as for another outbox's consumer on a shared bus. */
-function mayMatch(patternText: string | undefined, field: string, source: string | null): boolean {
+function mayMatch(patternText: string | undefined, field: string, sources: readonly string[]): boolean {
   const pattern = parseJson(patternText)
-  const sources = isPlainObject(pattern) ? pattern[field] : undefined
-  if (source === null || !Array.isArray(sources)) return true
-  return sources.some((one) => typeof one !== 'string' || one === source)
+  const taken = isPlainObject(pattern) ? pattern[field] : undefined
+  if (sources.length === 0 || !Array.isArray(taken)) return true
+  return taken.some((one) => typeof one !== 'string' || sources.includes(one))
 }

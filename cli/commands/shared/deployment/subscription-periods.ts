@@ -5,7 +5,8 @@
 // its routes, its inbox or its handled types differ from the deployment before. A pattern is proven if its route was
 // enabled and on one of the outbox's buses. Any other pattern may or may not have delivered events.
 
-import { ENVIRONMENT, MIGRATION_BUS_VARIABLE } from '../../../../lib/environment.js'
+import { isDeepStrictEqual } from 'node:util'
+import { ENVIRONMENT, MIGRATION_BUS_VARIABLE, parseSources } from '../../../../lib/environment.js'
 import { parseSubscribed } from '../../../../lib/subscribed-variable.js'
 import { groupBy } from '../../../../lib/util/collections.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -15,6 +16,7 @@ import type { ConsumerAddress } from './consumer.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Period, Subscription } from './expected-delivery.js'
+import { listDefaultNames } from './sources.js'
 import {
   type Change,
   isRolledBack,
@@ -38,6 +40,8 @@ export interface Timeline {
   /** Every bus that the outbox has had. A consumer that was left on a former one still wants its events. */
   readonly buses: ReadonlySet<string>
   readonly sources: Subscription['sources']
+  /** Today's sources, and the former names of the default source. */
+  readonly ownSources: readonly string[]
 }
 
 export interface DeployedConsumer extends ConsumerAddress {
@@ -70,18 +74,20 @@ export function buildTimeline(
     ...sweeperChanges.map(({ variables }) => variables?.[ENVIRONMENT.eventBusArn]),
   ]
   const sources = sweeperChanges
-    .flatMap(({ variables, deployment }) => {
-      const source = variables?.[ENVIRONMENT.source]
-      return source === undefined ? [] : { from: deployment.startedAt, source }
-    })
-    .filter(({ source }, index, all) => source !== all[index - 1]?.source)
+    .map(({ variables = {}, deployment }) => ({
+      from: deployment.startedAt,
+      listed: parseSources(variables),
+    }))
+    .filter(({ listed }) => listed.length > 0)
+    .filter(({ listed }, index, all) => !isDeepStrictEqual(listed, all[index - 1]?.listed))
     .reverse()
-  const source = outbox.environment[ENVIRONMENT.source]
+  const today = parseSources(outbox.environment)
   return {
     changes,
     current: applyChanges(new Map(), changes),
     buses: new Set(buses.flatMap((bus) => (bus ? busName(bus) : []))),
-    sources: sources.length > 0 || source === undefined ? sources : [{ from: 0, source }],
+    sources: sources.length > 0 || today.length === 0 ? sources : [{ from: 0, listed: today }],
+    ownSources: [...today, ...listDefaultNames(sources.map(({ listed }) => listed))],
   }
 }
 
@@ -135,12 +141,12 @@ export function listDeployedConsumers({ current }: Timeline): DeployedConsumer[]
 
 /** Whether one of the consumer's routes is on a bus of the outbox, and matches one of the outbox's sources. */
 export function listensToOutbox(
-  { current, buses, sources }: Timeline,
+  { current, buses, ownSources }: Timeline,
   { queueArn }: ConsumerAddress,
 ): boolean {
   return findRoutesTo(current, queueArn).some(
     ({ bus, pattern }) =>
-      buses.has(bus) && sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no'),
+      buses.has(bus) && ownSources.some((source) => matchPatterns([pattern], { source }) !== 'no'),
   )
 }
 

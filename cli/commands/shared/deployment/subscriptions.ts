@@ -288,11 +288,11 @@ interface LiveRoute {
  * source, which may be a manual change. `findConsumers` reports the ones that cannot be read.
  */
 async function readLiveRoutes(deployment: Deployment, stacks: StackHistories): Promise<LiveRoute[]> {
-  const { sources } = buildTimeline(stacks.histories, deployment.outbox)
+  const { ownSources } = buildTimeline(stacks.histories, deployment.outbox)
   const isRelevant = (id: string, bus: string, pattern: unknown): boolean =>
     stacks.has(id) ||
     stacks.has(bus) ||
-    sources.some(({ source }) => matchPatterns([pattern], { source }) !== 'no')
+    ownSources.some((source) => matchPatterns([pattern], { source }) !== 'no')
   const bus = busName(outboxBuses(deployment.outbox).classic ?? '')
   const routes: LiveRoute[] = []
   for (const rule of await deployment.rules()) {

@@ -4,10 +4,11 @@
 
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { ENVIRONMENT, parseSources } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
+import { listDefaultNames } from '../deployment/sources.js'
 import { type Change, FUNCTION, type StackHistory } from '../deployment/stack-history.js'
 import type { Leftover } from './leftover.js'
 
@@ -120,7 +121,14 @@ export function findFormerInboxes(
   })
 }
 
-/** The sources that the outbox's table was written under before. */
+function findDefaultNames(
+  environment: OutboxResources['environment'],
+  states: readonly FunctionState[],
+): string[] {
+  return listDefaultNames([environment, ...states.map(({ variables }) => variables)].map(parseSources))
+}
+
+/** The former names of the default source that the outbox's table is written under. */
 export function findFormerSources(
   histories: readonly StackHistory[],
   { tableName, environment }: Pick<OutboxResources, 'tableName' | 'environment'>,
@@ -129,8 +137,8 @@ export function findFormerSources(
     (state) => isSweeper(state) && getTableName(state) === tableName,
   )
   const current = environment[ENVIRONMENT.source]
-  return [...new Set(states.map(getSource))].flatMap((address): Leftover[] => {
-    if (address === undefined || current === undefined || address === current) return []
+  return findDefaultNames(environment, states).flatMap((address): Leftover[] => {
+    if (current === undefined || address === current) return []
     const isFormer = (state: FunctionState): boolean => getSource(state) === address
     const stack = states.find(isFormer)?.stack ?? ''
     return [
@@ -148,7 +156,11 @@ export function findFormerSources(
 /** The tables that the outbox, or one that is gone, used before. The app may still have them, for its own items. */
 export function findFormerTables(
   histories: readonly StackHistory[],
-  { tableName, sweeperFunctionName }: Pick<OutboxResources, 'tableName' | 'sweeperFunctionName'>,
+  {
+    tableName,
+    environment,
+    sweeperFunctionName,
+  }: Pick<OutboxResources, 'tableName' | 'environment' | 'sweeperFunctionName'>,
 ): Leftover[] {
   const all = listFunctionStates(histories).filter(isSweeper)
   const others = findCurrentStates(histories, all).filter(
@@ -159,7 +171,7 @@ export function findFormerTables(
     if (name === undefined || name === tableName || others.map(getTableName).includes(name)) return []
     const isFormer = (state: FunctionState): boolean => getTableName(state) === name
     const former = states.filter(isFormer)
-    const sources = [...new Set(former.flatMap((state) => getSource(state) ?? []))]
+    const sources = findDefaultNames(environment, states).filter((one) => former.map(getSource).includes(one))
     const stack = former[0]?.stack ?? ''
     return [
       { kind: 'table', name, address: name, stack, leftAt: findReplacementTime(states, isFormer), sources },

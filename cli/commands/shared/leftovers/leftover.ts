@@ -39,7 +39,7 @@ export interface Leftover {
   readonly isGuess?: boolean
   /** Only for an inbox: where its records are, and where the consumer looks for them now. */
   readonly inboxes?: { readonly former: InboxTable; readonly current: InboxTable }
-  /** Only for a table: the sources that the outbox had while it used that table. */
+  /** Only for a table: the names that today's default source had while the outbox used that table. */
   readonly sources?: readonly string[]
 }
 

@@ -8,16 +8,18 @@ import {
   inboxKey,
 } from '../../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../../lib/consumer/message/order.js'
+import { parseSources } from '../../../../lib/environment.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
 import { type Consistency, getItems } from '../aws/get-items.js'
 import { queueDepth, queueUrl } from '../aws/queues.js'
 import { DeadLetters } from '../consumers/dead-letters.js'
-import type { ShownLetter } from '../consumers/letter.js'
+import type { Letter, ShownLetter } from '../consumers/letter.js'
 import { explainReadError } from '../deployment/consumer.js'
 import type { Deployment } from '../deployment/deployment.js'
 import type { FoundRoute } from '../deployment/find-consumers.js'
+import { takesOnlySources } from '../deployment/sources.js'
 import type { AggregateSearch } from '../events/find-events.js'
 
 export interface ConsumerEvidence {
@@ -32,10 +34,10 @@ export interface ConsumerEvidence {
   /** The kind of inbox, if the construct declares it. */
   readonly effects?: string
   readonly hasHold?: boolean
-  /** The consumer belongs to another source, so its dead letters may be about that source's aggregates. */
-  readonly isShared?: boolean
   /** The consumer's dead letters, at least for the events in question. */
   readonly letters: readonly ShownLetter[]
+  /** Those of `letters` that may be about another service's aggregate of the same name. */
+  readonly foreignLetters?: readonly ShownLetter[]
   /** Why there may be more dead letters. */
   readonly letterGaps: readonly string[]
   /** About how many messages are in the consumer's queue, and in its undelivered queues. */
@@ -80,17 +82,21 @@ export async function readEvidence(
     const queued = await depth(queueArn)
     const undelivered = await Promise.all(undeliveredArns.map(depth))
     const { letters, gaps } = await source.survey({ filters: { aggregate: options.aggregate } })
+    const named = letters.filter(
+      ({ shown }) => shown.aggregateType === aggregateType && shown.aggregateId === aggregateId,
+    )
+    const sources = parseSources(deployment.outbox.environment)
     return {
       name,
       queueArn,
       patterns,
-      isShared: route.link === 'shared',
       inbox: source.consumer.inbox,
       effects: source.consumer.effects,
       hasHold: source.consumer.hasHold,
-      letters: letters
-        .map(({ shown }) => shown)
-        .filter((letter) => letter.aggregateType === aggregateType && letter.aggregateId === aggregateId),
+      letters: named.map(({ shown }) => shown),
+      foreignLetters: named
+        .filter((letter) => mayBeForeign(letter, route, sources))
+        .map(({ shown }) => shown),
       letterGaps: gaps,
       queued,
       undelivered: undelivered.reduce((sum, count) => sum + count, 0),
@@ -100,6 +106,17 @@ export async function readEvidence(
   } finally {
     source?.close()
   }
+}
+
+/** If a consumer takes only the outbox's sources, a letter with another source is from before a rename. */
+export function mayBeForeign(
+  { source }: Pick<Letter, 'source'>,
+  { link, allPatterns }: Pick<FoundRoute, 'link' | 'allPatterns'>,
+  sources: readonly string[],
+): boolean {
+  if (sources.length === 0) return false
+  if (source === undefined ? link === 'unconnected' : sources.includes(source)) return false
+  return !allPatterns.every((pattern) => takesOnlySources(pattern, sources))
 }
 
 /** Where the aggregate stands for a consumer. */

@@ -22,7 +22,7 @@ function classify(body: object, ...patterns: object[]) {
     }),
   )
   const aggregate = { aggregateType: 'Patient', aggregateId: '7' }
-  const { ours, doubts } = whoseLetters([letter], { aggregate, source: 'clinic', patterns })
+  const { ours, doubts } = whoseLetters([letter], { aggregate, sources: ['clinic', 'lab'], patterns })
   return { erased: ours.length, doubts }
 }
 
@@ -41,6 +41,11 @@ it("erases a letter without an envelope only if the consumer gets no other sourc
   expect(classify(detail, ONE)).toEqual(ERASED)
   for (const patterns of [[], [TWO], [ONE, TWO], [{ source: [{ prefix: 'clinic' }] }], [{}]])
     expect(classify(detail, ...patterns)).toEqual(left('its source is unknown'))
+})
+
+it('erases the letters of an additional source, with or without an envelope', () => {
+  expect(classify(visit('7', 'lab'), { source: ['lab', 'vet'] })).toEqual(ERASED)
+  expect(classify(visit('7', 'lab').detail, { source: ['clinic', 'lab'] })).toEqual(ERASED)
 })
 
 it.each([

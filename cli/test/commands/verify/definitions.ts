@@ -11,7 +11,8 @@ const schema = z.object({
 
 export type Data = z.infer<typeof schema>
 
-export const orderEvent = (type: string) => defineEvent(type, { version: 1, aggregateType: 'Order', schema })
+export const orderEvent = (type: string, source?: string) =>
+  defineEvent(type, { source, version: 1, aggregateType: 'Order', schema })
 
 /** The stack passes this to the function as JSON, so one bundle serves every consumer and every version. */
 export interface Declared {
@@ -28,7 +29,7 @@ export interface Declared {
 
 export function definitionOf({ name, types, effects = 'transaction', order }: Declared) {
   return defineConsumer(name, {
-    events: types.filter((type) => type !== '*').map(orderEvent),
+    events: types.filter((type) => type !== '*').map((type) => orderEvent(type)),
     ...((types.includes('*') ? { allEvents: true } : {}) as object),
     effects: effects as 'transaction',
     order: order as undefined,

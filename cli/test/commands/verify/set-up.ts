@@ -31,6 +31,7 @@ export interface Deployed extends Declared {
   /** It is in a stack of its own, inside `Team`. */
   readonly isNested?: boolean
   readonly hasOwnInbox?: boolean
+  readonly sources?: string[]
   readonly fifo?: boolean
   readonly filter?: Record<string, unknown>
 }
@@ -75,7 +76,7 @@ function synth(
     handler.addEnvironment('DECLARED', JSON.stringify(one)).addEnvironment('EFFECTS', table.tableName)
     table.grantReadWriteData(handler)
     const inbox = one.effects === 'repeatable' || one.hasOwnInbox ? undefined : { table }
-    const settings = { id, handler, inbox, fifo: one.fifo, filter: one.filter }
+    const settings = { id, handler, inbox, fifo: one.fifo, filter: one.filter, sources: one.sources }
     const consumer = outbox.addConsumer(definitionOf(one), { ...settings, scope })
     for (const part of [consumer, handler]) part.node.addDependency(writer)
   }

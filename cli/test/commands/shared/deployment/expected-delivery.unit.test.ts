@@ -211,6 +211,27 @@ describe('a subscription counts', () => {
   })
 })
 
+it.each([
+  ['added', [['shop', 'bank']]],
+  ['added and removed', [['shop', 'bank'], ['shop']]],
+  [
+    'made the default',
+    [
+      ['shop', 'bank'],
+      ['bank', 'shop'],
+    ],
+  ],
+  ['the default for a while, and then removed', [['bank', 'shop'], ['shop', 'bank'], ['shop']]],
+])('a source that was %s is not another name of the first', async (_, lists) => {
+  const deployments = lists.map(([OUTBOX_SOURCE, ...others], at): Deployed => {
+    const variables = { OUTBOX_SOURCE, OUTBOX_ADDITIONAL_SOURCES: JSON.stringify(others) }
+    return [200 + 100 * at, [lambda('Sweeper', { OUTBOX_RELAY_MAPPING_ID: 'm', ...variables })]]
+  })
+  const { expectations } = await setUp([FIRST, ...deployments])
+  expect(expectations('A', [250, 900])).toEqual(['expected', 'expected'])
+  expect(expectations('A', [250, 900], { source: 'bank' })).toEqual(['unwanted', 'unwanted'])
+})
+
 describe('a handler', () => {
   it('is owed nothing from before it was added', async () => {
     const { expectations } = await setUp([

@@ -166,6 +166,26 @@ it("finds a table that the outbox has left, even if the stack still has it, but 
   ])
 })
 
+it("does not rename a former table's source that the outbox still lists", async () => {
+  const sweeper = part('Sweeper', 'sweeper', FUNCTION)
+  const using = (OUTBOX_TABLE_NAME: string, OUTBOX_SOURCE: string, OUTBOX_ADDITIONAL_SOURCES?: string) => {
+    const Variables = {
+      OUTBOX_TABLE_NAME,
+      OUTBOX_SOURCE,
+      OUTBOX_ADDITIONAL_SOURCES,
+      OUTBOX_RELAY_MAPPING_ID: 'm',
+    }
+    return { ...updated(sweeper), ResourceProperties: JSON.stringify({ Environment: { Variables } }) }
+  }
+  const events = [
+    ...deployment(1, using('table', 'shop', '["billing"]')),
+    ...deployment(2, using('work', 'billing')),
+  ]
+  expect((await find({ Shop: { has: [sweeper], pages: [events] } })).leftovers).toMatchObject([
+    { kind: 'table', name: 'work', sources: [] },
+  ])
+})
+
 describe('other stacks', () => {
   const nested = (name: string): Part => part(name, `arn:stack/${name}/1`, 'AWS::CloudFormation::Stack')
   const lost = (name: string) => ({ pages: [deployment(1, ...queuesOf('Mail', name).map(retained))] })

@@ -3,7 +3,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../../../lib/util/clock.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import { readInbox } from '../../../../commands/shared/outcomes/evidence.js'
+import { mayBeForeign, readInbox } from '../../../../commands/shared/outcomes/evidence.js'
 
 type Key = { readonly pk: string }
 
@@ -87,4 +87,15 @@ it('calls a record unread, and not absent, if the role may not read the inbox', 
   const error = 'you lack permission for dynamodb:GetItem: deploy `consumer.grantOperate(role)`'
   expect(await read(IDS)).toEqual(IDS.map(() => ({ kind: 'unread', error, cause: denial('GetItem') })))
   expect(table.calls().length).toBeLessThan(20)
+})
+
+it.each([
+  ['billing', ['billing', 'carrier'], false],
+  ['carrier', ['billing', 'carrier'], true],
+  ['former', ['shop'], false],
+  [undefined, ['shop', 'billing'], false],
+  [undefined, ['shop', 'carrier'], true],
+])('a letter from %s, in a consumer of %j, may be foreign: %s', (source, taken, expected) => {
+  const route = { link: 'subscribed', allPatterns: [{ source: taken }] } as const
+  expect(mayBeForeign({ source }, route, ['shop', 'billing'])).toBe(expected)
 })

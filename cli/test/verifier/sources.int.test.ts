@@ -1,0 +1,3 @@
+import { testSeveralSources } from './sources.js'
+
+await testSeveralSources({})
