@@ -1,4 +1,5 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
+import { deniedKey, isDenied } from '../errors.js'
 import type { Subscriber } from '../shared/aws/custom-bus.js'
 import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
@@ -25,7 +26,9 @@ export interface UncheckedConsumer {
 }
 
 export function describeFailure(error: unknown, options: VerifyOptions): string {
-  return explainReadError(error, options, 'outbox.grantOnCall')
+  const text = explainReadError(error, options, 'outbox.grantOnCall')
+  const lacksGrant = isDenied(error) && deniedKey(error) === undefined
+  return lacksGrant ? `${text}, or \`outbox.grantVerify(role)\` if the role only verifies` : text
 }
 
 /**

@@ -268,7 +268,7 @@ function explainUnreadable(what: string, error: unknown): CliError {
       `${about}: the stack events that were read do not show its function and its rule or subscriber. Wait for a running deployment, name its stack with --consumer-stack <name>, or deploy a change to both, such as a tag`,
     )
   const why = isDenied(error)
-    ? `you lack permission for ${deniedAction(error) ?? 'cloudformation:DescribeStackEvents'}: deploy \`outbox.grantOnCall(role)\`, or \`consumer.grantOperate(role)\` in another app`
+    ? `you lack permission for ${deniedAction(error) ?? 'cloudformation:DescribeStackEvents'}: deploy \`outbox.grantOnCall(role)\`, \`outbox.grantVerify(role)\` if the role only verifies, or \`consumer.grantOperate(role)\` in another app`
     : errorLine(error, {})
   return new CliError(`${about}: ${why}`, { cause: error })
 }

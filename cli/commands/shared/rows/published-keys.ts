@@ -68,7 +68,7 @@ export async function* keysInTable(
   } catch (error) {
     if (!isDenied(error)) throw error
     throw new CliError(
-      `You are not allowed to scan the keys of table ${outbox.tableName}. Give your role \`outbox.grantOnCall\``,
+      `You are not allowed to scan the keys of table ${outbox.tableName}. Give your role \`outbox.grantOnCall\`, or \`outbox.grantVerify\` if it only verifies`,
     )
   }
 }
