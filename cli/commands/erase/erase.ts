@@ -2,6 +2,7 @@ import type { AggregateName } from '../arguments.js'
 import type { Feedback, Operation } from '../operation.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
+import { findUnlistedRoutes } from '../shared/deployment/unlisted-sources.js'
 import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
@@ -55,6 +56,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         const finding = await orGap(erasure, place.find())
         if (isWorthListing(place, finding)) found.push({ place: place.name, undelivered: [], ...finding })
       }
+      notes.notChecked.push(...(await findUnlistedRoutes(deployment, [...notes.published.values()], routes)))
       const isUnknown = found.every(({ events }) => events === 0)
       if (isUnknown) await notes.similar.searchTable(clients, outbox)
       const verdict = options.undelivered === true ? 'allowed' : 'refused'

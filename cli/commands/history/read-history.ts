@@ -12,6 +12,7 @@ import { createDeployment, type Deployment } from '../shared/deployment/deployme
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { findUnlistedRoutes } from '../shared/deployment/unlisted-sources.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
@@ -69,6 +70,8 @@ export async function readHistory(
   if (found.length > options.limit)
     gaps.add(`There are older events than these ${options.limit}. Raise --limit.`)
   const events = found.slice(-options.limit)
+  for (const { place, why } of await findUnlistedRoutes(deployment, events, consumers))
+    hints.push(`Left out the ${place}, because ${why}.`)
   const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
   const facts = { aggregate: options.aggregate, events, records, hasRestarted: restarts.size > 0, now }
   const answers = await mapConcurrently(

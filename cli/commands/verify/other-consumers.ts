@@ -11,6 +11,7 @@ import { wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
 import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { explainUnlisted } from '../shared/deployment/unlisted-sources.js'
 import { shellWord } from '../text.js'
 import type { VerifyContext } from './options.js'
 
@@ -85,5 +86,5 @@ async function findUnlistedConsumers(
 }
 
 function describeGap(name: string, sources: readonly string[]): string {
-  return `${name} was not checked, because the outbox does not list the source of its events. Add ${sources.join(', ')} to \`additionalSources\``
+  return `${name} was not checked, because ${explainUnlisted(sources)}`
 }

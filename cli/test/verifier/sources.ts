@@ -69,6 +69,11 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     })
   })
 
+  it.each([['history'], ['erase', '--dry-run']])('%s names that consumer too', async (...words) => {
+    const { out, error } = await cli([...words, 'Order/unlisted'])
+    expect(out + error).toMatch(/consumer Stock.*Add stock to/)
+  })
+
   it('finds and resends a lost event of each source, once the third is listed', async () => {
     await deploy({ additionalSources: ['billing', 'stock'] })
     await publishEach('kept')
@@ -109,7 +114,8 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
 
     const erased = await cli(['erase', 'Order/bad', '--undelivered', '--yes'])
     expect(erased.out + erased.error).toContain('its source is carrier')
-    const listLetters = async (name: string) => (await cli(['list', '--consumer', name, '--status', 'dead'])).out
+    const listLetters = async (name: string) =>
+      (await cli(['list', '--consumer', name, '--status', 'dead'])).out
     expect((await listLetters('Ledger')).match(/Changed/g)).toHaveLength(1)
     expect(await listLetters('Stock')).not.toContain('Changed')
     await must('drop', '--consumer', 'Ledger', '--all')
