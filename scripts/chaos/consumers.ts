@@ -27,7 +27,7 @@ type Part =
   'handler' | 'table' | 'keeper' | 'mapping' | 'queue' | 'deadLetterQueue' | 'undeliveredQueue' | 'bucket'
 
 /** Construct paths of a consumer's resources. */
-export function pathsOf(name: ConsumerName, id: string = name): Record<Part, string> {
+export function pathsOf(name: string, id: string = name): Record<Part, string> {
   const consumer = `Chaos/Outbox/${id}`
   return {
     handler: `Chaos/${name}Handler`,
@@ -47,6 +47,8 @@ export interface Shape {
   readonly id?: string
   /** @default - the consumer's first name */
   readonly consumerName?: string
+  /** Starts the IDs of the function and the table. @default - the consumer's first name */
+  readonly prefix?: string
   /** @default - only for the consumer `Fifo` */
   readonly fifo?: boolean
   /** `false` needs the older form. @default - the product's times */
@@ -69,17 +71,17 @@ export async function addChaosConsumer(
   outbox: TransactionalOutbox,
   bundle: Bundle,
   name: ConsumerName,
-  { seed, ...shape }: Shape & { readonly seed?: number },
+  { seed, prefix = name, ...shape }: Shape & { readonly seed?: number },
 ): Promise<void> {
   const { id = name, consumerName = name, fifo = name === 'Fifo', retry = {}, hold = {}, timeout } = shape
   const stack = Stack.of(outbox)
-  const table = new Table(stack, `${name}Table`, {
+  const table = new Table(stack, `${prefix}Table`, {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     billingMode: BillingMode.PAY_PER_REQUEST,
     timeToLiveAttribute: 'expiresAt',
   })
   const code = await bundle('scripts/chaos/handlers/handler.ts')
-  const handler = chaosFunction(stack, `${name}Handler`, code, timeout)
+  const handler = chaosFunction(stack, `${prefix}Handler`, code, timeout)
   handler.addEnvironment(CONSUMER_VARIABLE, name)
   table.grant(handler, 'dynamodb:UpdateItem')
   if (shape.takesReminders) handler.addEnvironment(REMINDERS_VARIABLE, 'true')

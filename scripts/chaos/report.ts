@@ -57,6 +57,9 @@ const CHANGES_FIELDS: readonly (readonly [keyof ChangesResult, string])[] = [
 
 const LOSSES_FIELDS: readonly (readonly [keyof LossesResult, string])[] = [
   ['committed', 'events that were committed for verify to check'],
+  ['traffic', 'further events that kept the queues busy at night'],
+  ['quietNights', 'healthy nights without an alarm'],
+  ['byAlarm', 'lost deliveries for which the nightly check raised its alarm'],
   ['waiting', 'deliveries that were only late, and that verify did not name'],
   ['lost', 'deliveries that the run lost on purpose'],
   ['overlooked', 'lost deliveries that verify did not name'],

@@ -22,6 +22,7 @@ export const FUNCTIONS = {
   relay: 'Chaos/Outbox/Relay',
   sweeper: 'Chaos/Outbox/Sweeper',
   redrive: 'Chaos/Outbox/Redrive',
+  verifier: 'Chaos/Outbox/Verifier',
   writer: 'Chaos/Writer',
 } as const
 
@@ -38,7 +39,7 @@ export type AddTargets = (outbox: TransactionalOutbox, bundle: Bundle) => Promis
 
 export interface ChaosStack {
   readonly bus: Bus
-  readonly props?: Pick<TransactionalOutboxProps, 'sweeper' | 'archive'>
+  readonly props?: Pick<TransactionalOutboxProps, 'sweeper' | 'archive' | 'verify'>
   readonly addTargets: AddTargets
 }
 
@@ -122,8 +123,12 @@ export async function addLedger(outbox: TransactionalOutbox, bundle: Bundle): Pr
 export interface ChaosCloud {
   readonly cloud: LocalCloud
   readonly outputs: OutboxOutputs
-  /** Deploys the stack again with other targets, while it runs. */
-  readonly deploy: (addTargets: AddTargets, onChange?: DeployOptions['onChange']) => Promise<void>
+  /** Deploys the stack again with other targets, and any changed props, while it runs. */
+  readonly deploy: (
+    addTargets: AddTargets,
+    onChange?: DeployOptions['onChange'],
+    props?: ChaosStack['props'],
+  ) => Promise<void>
   readonly stop: () => Promise<void>
 }
 
@@ -139,8 +144,9 @@ export async function startChaosCloud(seed: number, stack: ChaosStack): Promise<
       cloud,
       // CloudFormation outputs are untyped strings. The stack defines which names exist.
       outputs: cloud.outputs['Chaos'] as unknown as OutboxOutputs,
-      deploy: async (addTargets, onChange) => {
-        await cloud.deploy(await synthChaosStack(folder, bundle, { ...stack, addTargets }), { onChange })
+      deploy: async (addTargets, onChange, props) => {
+        const next = { ...stack, addTargets, props: { ...stack.props, ...props } }
+        await cloud.deploy(await synthChaosStack(folder, bundle, next), { onChange })
       },
       stop: async () => {
         try {

@@ -140,7 +140,7 @@ describe('a chaos run', () => {
     expect(code).toBe(0)
   })
 
-  it('loses events on purpose, which verify names exactly and brings back', async () => {
+  it('loses events on purpose, which the nightly check and verify find exactly', async () => {
     const out: string[] = []
     const errors: string[] = []
     const code = await chaosCommand('--only losses --events 20 --seed 2 --json'.split(' '), {
@@ -151,7 +151,9 @@ describe('a chaos run', () => {
     const { losses } = JSON.parse(out.join(''))
     expect(losses).toMatchObject({
       committed: 20,
-      lost: 22,
+      lost: 26,
+      quietNights: 3,
+      byAlarm: 4,
       overlooked: 0,
       accused: 0,
       notOnce: 0,
@@ -159,7 +161,7 @@ describe('a chaos run', () => {
     })
     expect(losses.waiting).toBeGreaterThan(0)
     expect(code).toBe(0)
-  })
+  }, 480_000)
 
   it('stops when it is interrupted', async () => {
     const stopping = new AbortController()

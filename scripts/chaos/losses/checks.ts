@@ -1,11 +1,20 @@
 import type { Verification } from '../../../cli/commands/verify/verification.js'
-import { CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
+import type { RunSummary } from '../../../cli/verifier/run-summary.js'
+import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 
 /** Event IDs, in the order of their commits. */
 export type Deliveries = Readonly<Record<ConsumerName, readonly string[]>>
 
+export const NOTHING: Deliveries = byConsumer(() => [])
+
+/** The runbook's sections for the alarms of the nightly check. */
+export const NIGHTLY_ALARMS = { missing: 'events-missing', failing: 'verify-failing' } as const
+
 export interface LossesResult {
   committed: number
+  traffic: number
+  quietNights: number
+  byAlarm: number
   /** Deliveries that were held or queued while `verify` looked at the healthy system. */
   waiting: number
   lost: number
@@ -25,6 +34,9 @@ export interface LossesReport {
 export class LossChecks implements LossesReport {
   readonly result: LossesResult = {
     committed: 0,
+    traffic: 0,
+    quietNights: 0,
+    byAlarm: 0,
     waiting: 0,
     lost: 0,
     overlooked: 0,
@@ -46,6 +58,22 @@ export class LossChecks implements LossesReport {
     }
     this.problems.push(...errors)
     if (code !== Math.min(count, 1)) this.problems.push(`${when}, verify exited with ${code}`)
+  }
+
+  /** The check must run once, count exactly the lost deliveries, and raise its alarm only for them. Returns whether it did. */
+  checkedNightly(
+    when: string,
+    lost: number,
+    runs: readonly RunSummary[],
+    ringing: readonly string[],
+  ): boolean {
+    const before = this.problems.length
+    const [run] = runs
+    if (runs.length !== 1 || !run?.completed || run.missing !== lost)
+      this.problems.push(`${when}, ${lost} deliveries were lost, and the check gave ${JSON.stringify(runs)}`)
+    if (ringing.join() !== (lost > 0 ? NIGHTLY_ALARMS.missing : ''))
+      this.problems.push(`${when}, ${ringing.join(' and ') || 'no alarm'} rang`)
+    return this.problems.length === before
   }
 
   /** @param effects a list for each aggregate */

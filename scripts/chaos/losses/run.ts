@@ -1,28 +1,22 @@
-import { DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb'
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
-import type { Verification } from '../../../cli/commands/verify/verification.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
-import { Operator } from '../../demo/operator.js'
-import { WriterClients } from '../clients.js'
 import { setConnected } from '../connection.js'
-import { answerHandler, effectsOf, pathsOf, totalOf } from '../consumers.js'
+import { effectsOf, pathsOf, totalOf } from '../consumers.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
-import { runOutbox } from '../run-outbox.js'
 import { type ChaosCloud, FUNCTIONS } from '../stack.js'
-import { type Deliveries, LossChecks, type LossesReport } from './checks.js'
+import { type Deliveries, LossChecks, type LossesReport, NOTHING } from './checks.js'
 import { addRelease, REMINDED } from './consumers.js'
+import { Nights } from './nights.js'
+import { LossesSystem } from './system.js'
 
 /** Three under healthy load, one while `verify` looks at that, and two for each of the three losses. */
 const WAVES = 10
 const FAILING_SHARE = 0.15
 const DUPLICATE_SHARE = 0.2
-const MAX_WAIT_MINUTES = 60
-
-const NOTHING: Deliveries = byConsumer(() => [])
 
 type Log = (line: string) => void
 
@@ -37,12 +31,9 @@ export class LossesRun {
   readonly #log: Log
   readonly #random: () => number
   readonly #load: Load
-  readonly #clients: WriterClients
-  readonly #console: Operator
   readonly #checks = new LossChecks()
-  readonly #owed = byConsumer((): string[] => [])
+  readonly #system: LossesSystem
   #wavesLeft = WAVES
-  #answer: (eventId: string) => Answer = () => 'ok'
 
   constructor(chaos: ChaosCloud, { seed, events }: ChaosOptions, log: Log) {
     this.#chaos = chaos
@@ -51,16 +42,13 @@ export class LossesRun {
     this.#log = log
     this.#random = seededRandom(seed)
     this.#load = new Load(seed, events)
-    this.#clients = new WriterClients(chaos.cloud)
-    this.#console = new Operator(chaos.cloud, chaos.outputs)
+    this.#system = new LossesSystem(chaos, this.#checks)
   }
 
   async run(): Promise<LossesReport> {
     const cloud = this.#cloud
     const began = Date.now()
-    for (const name of CONSUMERS)
-      cloud.intercept(answerHandler(cloud.logicalId(pathsOf(name).handler), (id) => this.#answer(id)))
-    cloud.faults.inject({
+    const endDuplicates = cloud.faults.inject({
       service: 'events',
       operation: 'PutEvents',
       kind: 'lost-answer',
@@ -74,9 +62,14 @@ export class LossesRun {
       await this.#repair('After the first purge and switch-off', await this.#cut(some, others))
       await this.#repair('After the second purge and switch-off', await this.#cut(others, some))
       await this.#repair('After the writer went first', await this.#deployWriterFirst())
+      const { complete } = await this.#system.verify('After the repairs', NOTHING)
+      if (!complete) this.#checks.problems.push('After the repairs, verify was not complete')
+      // The nights have a timetable, and cannot wait for a sweep to mark a row.
+      endDuplicates()
+      await new Nights(this.#system, this.#log).run([some, others])
       await this.#checkTheEnd()
     } finally {
-      this.#console.close()
+      this.#system.close()
     }
     this.#log(`The losses' part took ${Math.round((Date.now() - began) / 1_000)} s`)
     return this.#checks
@@ -86,7 +79,7 @@ export class LossesRun {
   async #healthyLoad(): Promise<void> {
     this.#log('losses, healthy load with retries, held events and a backlog')
     const answers = new Map<string, Answer>()
-    this.#answer = (eventId) => {
+    this.#system.answer = (eventId) => {
       if (!answers.has(eventId))
         answers.set(eventId, answers.size === 0 || this.#random() < FAILING_SHARE ? 'fail' : 'ok')
       return answers.get(eventId) ?? 'ok'
@@ -96,11 +89,11 @@ export class LossesRun {
     await this.#cloud.clock.advance('1m')
     let left = this.#nextWaveSize()
     const writeOne = async (): Promise<unknown> => left-- > 0 && this.#write('Booked', 1)
-    const { consumers } = await this.#verify('Under healthy load', NOTHING, writeOne)
+    const { consumers } = await this.#system.verify('Under healthy load', NOTHING, { meanwhile: writeOne })
     for (const { counts } of consumers) this.#checks.result.waiting += counts.held + counts.unknown
-    this.#answer = () => 'ok'
+    this.#system.answer = () => 'ok'
     await this.#setReading(['Standard'], true)
-    await this.#drain(CONSUMERS)
+    await this.#system.drain(CONSUMERS)
   }
 
   /** Every consumer loses one wave, and gets the next. */
@@ -140,47 +133,19 @@ export class LossesRun {
 
   async #repair(when: string, lost: Deliveries): Promise<void> {
     // The queue of `Hold` cannot drain, because its events wait for the lost ones.
-    await this.#drain(CONSUMERS.filter((name) => name !== 'Hold'))
+    await this.#system.drain(CONSUMERS.filter((name) => name !== 'Hold'))
     await this.#cloud.clock.advance('4m')
-    await this.#verify(when, lost)
-    const { code, lines } = await runOutbox(this.#cloud, 'verify --resend --yes')
-    if (code !== 0) this.#checks.problems.push(`${when}, the resend exited with ${code}: ${lines.at(-1)}`)
-    await this.#drain(CONSUMERS)
+    await this.#system.verify(when, lost)
+    await this.#system.resend(when)
+    await this.#system.drain(CONSUMERS)
   }
 
   async #checkTheEnd(): Promise<void> {
     const [cloud, checks] = [this.#cloud, this.#checks]
-    const { complete } = await this.#verify('At the end', NOTHING)
-    if (!complete) checks.problems.push('At the end, verify was not complete')
-    for (const name of CONSUMERS) checks.tookEffect(name, this.#owed[name], await effectsOf(cloud, name))
-    checks.totalled(await totalOf(cloud, 'Standard'), this.#owed.Standard.length)
+    for (const name of CONSUMERS)
+      checks.tookEffect(name, this.#system.owed[name], await effectsOf(cloud, name))
+    checks.totalled(await totalOf(cloud, 'Standard'), this.#system.owed.Standard.length)
     checks.result.conflicts = cloud.faults.applied().filter(({ kind }) => kind === 'conflict').length
-  }
-
-  async #verify(when: string, lost: Deliveries, meanwhile?: () => Promise<unknown>): Promise<Verification> {
-    const { code, lines } = await runOutbox(this.#cloud, 'verify --json', meanwhile)
-    // Its notes come first.
-    const verification: Verification = JSON.parse(
-      lines.slice(lines.findIndex((line) => line.startsWith('{'))).join('\n'),
-    )
-    this.#checks.verified(when, lost, code, verification)
-    return verification
-  }
-
-  async #drain(consumers: readonly ConsumerName[]): Promise<void> {
-    const queues = consumers.map((name) => this.#cloud.physicalId(pathsOf(name).queue))
-    await this.#until('The queues did not drain', async () => {
-      const depths = await Promise.all(queues.map((url) => this.#console.depth(url)))
-      return depths.every((depth) => depth === 0)
-    })
-  }
-
-  async #until(problem: string, isDone: () => Promise<boolean>): Promise<void> {
-    for (let minute = 0; minute < MAX_WAIT_MINUTES; minute += 1) {
-      await this.#cloud.clock.advance('1m')
-      if (await isDone()) return
-    }
-    this.#checks.problems.push(`${problem} in ${MAX_WAIT_MINUTES} min`)
   }
 
   async #setReading(consumers: readonly ConsumerName[], Enabled: boolean): Promise<void> {
@@ -198,33 +163,21 @@ export class LossesRun {
   /** It waits for the rows, because a sweep whose heartbeat fails sends nothing, and an unmarked row is sent again. */
   async #wave(type: 'Booked' | 'Reminder'): Promise<string[]> {
     const eventIds = await this.#write(type, this.#nextWaveSize())
-    await this.#until('The events were not published', () => isAllPublished(this.#chaos))
+    await this.#system.awaitPublication()
     return eventIds
   }
 
   /** Returns the events' IDs. A transaction has only one reminder, which a sweep publishes. */
   async #write(type: 'Booked' | 'Reminder', events: number): Promise<string[]> {
-    const { answers } = this.#clients
-    const before = answers.size
     const isReminder = type === 'Reminder'
     const writes = isReminder
       ? Array.from({ length: events }, () => this.#load.take(1)).flat()
       : this.#load.take(events)
-    await this.#clients.write(writes.map((write) => ({ ...write, dueInSeconds: isReminder ? 0 : undefined })))
-    const eventIds = [...answers.values()].slice(before).flatMap(([first = []]) => first)
-    for (const name of isReminder ? REMINDED : CONSUMERS) this.#owed[name].push(...eventIds)
+    const eventIds = await this.#system.write(
+      writes.map((write) => ({ ...write, dueInSeconds: isReminder ? 0 : undefined })),
+      isReminder ? REMINDED : CONSUMERS,
+    )
     this.#checks.result.committed += eventIds.length
     return eventIds
-  }
-}
-
-async function isAllPublished({ cloud, outputs: { TableName } }: ChaosCloud): Promise<boolean> {
-  const client = new DynamoDBClient(cloud.clientConfig)
-  try {
-    for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true }))
-      if (Items.some((item) => item['obStatus']?.S === 'PENDING')) return false
-    return true
-  } finally {
-    client.destroy()
   }
 }
