@@ -43,7 +43,7 @@ it('the acceptance stack trusts only AWS services, and only on behalf of this ac
 
 it('the acceptance stack allows only seven read actions on all resources', () => {
   const anywhere = allowed.filter(({ Resource }) => [Resource].flat().includes('*'))
-  expect(anywhere.flatMap(({ Action }) => Action).sort()).toEqual([
+  expect([...new Set(anywhere.flatMap(({ Action }) => Action))].sort()).toEqual([
     'cloudformation:DescribeStackResources',
     'cloudwatch:DescribeAlarms',
     'cloudwatch:GetMetricData',

@@ -15,8 +15,6 @@ import { member } from '../synth/final-values.js'
 
 /** https://docs.aws.amazon.com/IAM/latest/UserGuide/reference_iam-quotas.html */
 export const MAX_POLICY_CHARACTERS = 6_144
-/** Sizes are estimates, and an aspect can still give a resource a longer name. */
-const ROOM = MAX_POLICY_CHARACTERS * 0.9
 /** For an ARN whose length synth cannot estimate, such as a parameter's or an alias's. */
 const LONG_ARN = 200
 
@@ -54,12 +52,12 @@ export class Rights implements IPrincipal {
   }
 
   /** The statements of each document. They are filled in the order of the grants, so a later grant moves no earlier one. */
-  documents(): PolicyStatement[][] {
+  documents(maxFill: number): PolicyStatement[][] {
     const documents: Right[][] = []
     let last: Right[] = []
     let used = Number.POSITIVE_INFINITY
     for (const right of this.#needed()) {
-      if (used + this.#characters(right, last) > ROOM) {
+      if (used + this.#characters(right, last) > MAX_POLICY_CHARACTERS * maxFill) {
         last = []
         used = 0
         documents.push(last)

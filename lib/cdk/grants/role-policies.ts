@@ -26,6 +26,8 @@ export interface RoleGrant {
   readonly constructId: string
   readonly warningPrefix: string
   readonly page: string
+  /** The share of a policy's size to use. Sizes are estimates, and an aspect can still give a resource a longer name. */
+  readonly maxFill: number
   /** Tells cdk-nag why some ARNs have wildcards. */
   readonly wildcards: string
 }
@@ -140,11 +142,11 @@ class RolePolicies {
   }
 
   create(): ManagedPolicy[] {
-    const { constructId, wildcards, page } = this.#kind
+    const { constructId, wildcards, page, maxFill } = this.#kind
     return [...this.#rights].flatMap(([stack, rights]) => {
       // Beside the outbox and its consumers, so that whatever depends on those does not wait for the policies.
       const scope = new Construct(stack, freeId(stack, constructId))
-      return rights.documents().map((statements, index) => {
+      return rights.documents(maxFill).map((statements, index) => {
         const policy = new ManagedPolicy(scope, `Policy${index + 1}`, { statements })
         const arns = new Set(statements.flatMap(({ resources }) => resources))
         acknowledgeWildcards(

@@ -26,6 +26,8 @@ const VERIFY: RoleGrant = {
   constructId: 'VerifyGrant',
   warningPrefix: 'verify',
   page: 'docs/nightly-check.md#permissions',
+  // These policies are mostly ARNs, so longer names weigh more than in the on-call role's.
+  maxFill: 0.8,
   wildcards:
     'The keys of dead letters, the IDs of stacks and the names of log streams are not known at synth, and list actions support none.',
 }
