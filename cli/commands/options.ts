@@ -43,7 +43,11 @@ const PARTS = 'Without a stack, or to override its settings:'
 export function withOperateOptions(command: Command): Command {
   command
     .optionsGroup(FIND)
-    .addOption(new Option('--stack <name>', 'the stack with the outbox').env('OUTBOX_STACK').argParser(tidy))
+    .addOption(
+      new Option('--stack <name>', 'the stack with the outbox or consumer')
+        .env('OUTBOX_STACK')
+        .argParser(tidy),
+    )
     .option('--outbox <name>', "the outbox's name, or part of it if the stack has several", tidy)
     .option('--region <region>', 'the AWS Region (default: from your AWS configuration)', regionArgument)
     .option('--endpoint-url <url>', 'a custom endpoint for all AWS services', endpointArgument)
