@@ -9,7 +9,7 @@ import { codeBlocks } from '../support/docs/pages.js'
 /** https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutCompositeAlarm.html */
 const MAX_RULE = 10_240
 
-it("the groups of docs/upgrading.md watch every alarm of 11 consumers, within CloudWatch's limit", () => {
+it("the groups of docs/older-releases.md watch every alarm of 11 consumers, within CloudWatch's limit", () => {
   const stack = new Stack(new App(), 'OrdersProd')
   const outbox = new TransactionalOutbox(stack, 'Outbox')
   const consumers = Array.from({ length: 11 }, (_, n) =>
@@ -19,7 +19,7 @@ it("the groups of docs/upgrading.md watch every alarm of 11 consumers, within Cl
       handler: handlerFunction(stack, `Fn${n}`),
     }),
   )
-  const block = codeBlocks('docs/upgrading.md').find(({ code }) => code.includes('CompositeAlarm'))
+  const block = codeBlocks('docs/older-releases.md').find(({ code }) => code.includes('CompositeAlarm'))
   const names = { stack, monitoring: outbox.monitoring, consumers, AlarmRule, CompositeAlarm }
   compileFunction(block?.code ?? '', Object.keys(names))(...Object.values(names))
 
