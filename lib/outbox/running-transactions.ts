@@ -32,7 +32,7 @@ export async function fillTransaction<Result>(
       'OUTBOX_NESTED_TRANSACTION',
       '`transact` was called inside another transaction, or in a handler that has a transactional inbox. It commits ' +
         'even if the outer one fails, so a retry repeats its writes and publishes its events with new IDs. Use the ' +
-        'outer `tx` instead, and `tx.publish` for events. In a consumer, that needs the option `outbox` (`inbox.outbox` in the older form)',
+        'outer `tx` instead, and `tx.publish` for events. In a consumer, that needs the option `outbox`. See docs/consumers.md#publish-from-a-handler',
     )
   const running = new Map(storage().getStore()).set(owner, transaction)
   try {
@@ -52,7 +52,7 @@ export function transactionForEnqueue(outbox: object): Transaction {
     'NO_TRANSACTION',
     isInsideTransaction()
       ? '`enqueue` was called outside a transaction of its own outbox: the running one belongs to another `Outbox` ' +
-          'object, or to an inbox. Share one `Outbox` object, and give it to a consumer as `outbox` (`inbox.outbox` in the older form)'
+          'object, or to an inbox. Share one `Outbox` object, and give it to a consumer as `outbox`. See docs/consumers.md#publish-from-a-handler'
       : '`enqueue` was called outside a transaction, where nothing would commit the event: call it inside `outbox.transact(…)`',
   )
 }

@@ -69,7 +69,7 @@ describe('nested transactions', () => {
     }))
     await expect(deliver(payment('o-1'))).rejects.toMatchObject({
       code: 'NO_TRANSACTION',
-      message: expect.stringContaining('`inbox.outbox`'),
+      message: expect.stringContaining('to a consumer as `outbox`'),
     })
   })
 })

@@ -49,9 +49,9 @@ class EffectTransaction extends Transaction {
   override publish(..._events: readonly OutboxEvent[]): void {
     throw new OutboxError(
       'NO_TRANSACTION',
-      'The consumer has no outbox to deliver the event: pass `{ outbox: Outbox.fromEnvironment() }` to `createConsumer` after ' +
-        'the handlers (in the older form, inside `inbox`), and give the function `outbox.grantWrite`. ' +
-        'In `recordConsumer`, also pass a function that returns the handlers',
+      'The consumer has no outbox to deliver the event: pass `{ outbox: Outbox.fromEnvironment() }` to `createConsumer`, ' +
+        'and give the function `outbox.grantWrite`. ' +
+        'In `recordConsumer`, also pass a function that returns the handlers. See docs/consumers.md#publish-from-a-handler',
       { path: 'inbox.outbox' },
     )
   }

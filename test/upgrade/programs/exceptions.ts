@@ -178,4 +178,9 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.4.0', '0.5.0'],
     edits: [['consumer/tries.unit', 'seconds: 25', 'seconds: 15']],
   },
+  {
+    why: 'A message explained the older form to everyone. It now links to a page that has both forms.',
+    releases: ['0.3.0', '0.4.0', '0.5.0'],
+    edits: [['outbox/running-transactions.unit', "'`inbox.outbox`'", "'to a consumer as `outbox`'"]],
+  },
 ]
