@@ -62,7 +62,7 @@ const FOLDER_INDEXES: Readonly<Record<string, string>> = {
 }
 
 /**
- * The guide, in the order of its file names. Then one group for each row of the README's table of pages, one for each
+ * The guide, in the order of its file names. Then one group for each section of the list of pages, one for each
  * other folder in docs/, and one for the rest.
  */
 export function groups(): [guide: SidebarGroup, ...rest: SidebarGroup[]] {
@@ -77,18 +77,14 @@ export function groups(): [guide: SidebarGroup, ...rest: SidebarGroup[]] {
     unlisted.delete(index)
     return { ...itemOf(index), items: takeFolder(folder) }
   })
-  const table = read('README.md')
+  const topics = read('docs/README.md')
     .split(/^## /m)
-    .find((section) => section.startsWith('Read on'))
-  if (table === undefined)
-    throw new Error('README.md needs a section called "Read on". The sidebar is made from its table.')
-  const rows = [...table.matchAll(/^\| *(\w)([^|]*?) *\|(.*)/gm)].map(
-    ([, initial = '', rest, links = '']) => ({
-      text: initial.toUpperCase() + rest,
-      items: take(linkedFiles(links, '.')),
-    }),
-  )
-  const rest = [...rows, ...folders, { text: 'More', items: take([...unlisted]) }]
+    .slice(1)
+    .map((section) => ({
+      text: section.slice(0, section.search(/$/m)),
+      items: take(linkedFiles(section, 'docs')),
+    }))
+  const rest = [...topics, ...folders, { text: 'More', items: take([...unlisted]) }]
   return [guide, ...rest.filter(({ items }) => items.length > 0)]
 }
 

@@ -42,6 +42,11 @@ describe('links in the docs', () => {
     )
     expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual(MOVED)
   })
+
+  it('docs/README.md lists every page beside it', () => {
+    const listed = ['README.md', ...parsePage('docs/README.md').links].map((link) => `docs/${link}`)
+    expect(PAGES.filter((path) => dirname(path) === 'docs' && !listed.includes(path))).toEqual(MOVED)
+  })
 })
 
 describe('links from the code to the docs', () => {
@@ -74,7 +79,7 @@ function sourceFiles(): string[] {
 interface MarkdownPage {
   /** The targets of links and images. */
   readonly links: readonly string[]
-  /** The anchors that GitHub generates for the headings. */
+  /** The anchors that GitHub generates for the headings, and those that stand in for a moved heading. */
   readonly anchors: ReadonlySet<string>
   /** The contents of inline code spans. */
   readonly codes: readonly string[]
@@ -94,6 +99,7 @@ function parsePage(path: string): MarkdownPage {
   void walkTokens(lexer(readFileSync(path, 'utf8')), (token: Token) => {
     if (token.type === 'link' || token.type === 'image') links.push(String(token['href']))
     if (token.type === 'heading') anchors.add(slugger.slug(plainText(token)))
+    if (token.type === 'html') for (const [, id = ''] of token.raw.matchAll(/<a id="(.+?)"/g)) anchors.add(id)
     if (token.type === 'codespan') codes.push(String(token['text']))
   })
   const page = { links, anchors, codes }
