@@ -13,7 +13,7 @@ import { mail, shipping } from './guide-shop-events.js'
 const CONSUME = 'docs/guide/03-consume.md'
 export const FAILURES = 'docs/guide/04-failures.md'
 const COOKBOOK = 'docs/cookbook.md'
-const DEPLOY = 'docs/guide/08-deploy.md'
+const DEPLOYING = 'docs/deploying.md'
 
 /** Inside the repository, so that the pages' imports resolve. */
 const FOLDER = resolve('build/guide-shop')
@@ -63,7 +63,7 @@ async function writeSources(mailUrl: string): Promise<void> {
     'revenue.ts': block(COOKBOOK, 'REVENUE'),
     'shipping.ts': definitions + block(CONSUME, 'createConsumer(shipping'),
     'mail.ts': `${definitions}const mailUrl = '${mailUrl}'\n${block(FAILURES, 'createConsumer(mail')}`,
-    'view.ts': block(DEPLOY, 'class View'),
+    'view.ts': block(DEPLOYING, 'class View'),
   }
   await mkdir(FOLDER, { recursive: true })
   for (const [name, code] of Object.entries(files)) await writeFile(join(FOLDER, name), code)

@@ -4,5 +4,6 @@ export { CfnOutput, Stack } from 'aws-cdk-lib'
 export { Role } from 'aws-cdk-lib/aws-iam'
 export { Runtime } from 'aws-cdk-lib/aws-lambda'
 export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
+export { shipping } from './guide/08-deploy.js'
 export declare const outbox: TransactionalOutbox
 export declare const ordersRoleArn: string
