@@ -42,16 +42,7 @@ export { type ConsumerHandler, createConsumer } from './consumer/create-consumer
 export { type Delivery, deliveryOf, type LambdaContext } from './consumer/message/delivery.js'
 export { PermanentError, RetryLaterError } from './consumer/message/handler-errors.js'
 export type { EventOrder } from './consumer/message/order.js'
-export type { ConsumedEvent, Subscription } from './consumer/message/subscription.js'
-export { on } from './consumer/message/subscription.js'
-export type {
-  ConsumerOptions,
-  HoldSettings,
-  OutsideEffectsSettings,
-  PlainConsumerOptions,
-  TransactionalConsumerOptions,
-  TransactionalInboxSettings,
-} from './consumer/setup/consumer-options.js'
+export type { ConsumedEvent } from './consumer/message/subscription.js'
 export {
   type ConsumerDefinition,
   type ConsumerDefinitionOptions,
@@ -78,3 +69,15 @@ export { hmacContextSigner } from './event/context.js'
 export type { RequestContext } from './event/request-context.js'
 export type { Tracing } from './telemetry/tracing.js'
 export type { Clock } from './util/clock.js'
+
+// The older form of a consumer, without a definition
+
+export { on, type Subscription } from './consumer/message/subscription.js'
+export type {
+  ConsumerOptions,
+  HoldSettings,
+  OutsideEffectsSettings,
+  PlainConsumerOptions,
+  TransactionalConsumerOptions,
+  TransactionalInboxSettings,
+} from './consumer/setup/consumer-options.js'

@@ -17,17 +17,9 @@ export type { NightlyCheck, VerifyProps } from './verifier.js'
 // Consumers
 
 export type {
-  AddConsumerProps,
-  AllEventsProps,
-  ConsumerProps,
   EventOrigin,
   FifoQueueProps,
-  HeldEventsProps,
-  OutboxConsumerProps,
-  SelectedEventsProps,
-  SourceEventsProps,
   StandardQueueProps,
-  TypedEvent,
 } from './consumer/consumer-props.js'
 export type {
   AddDefinedConsumerProps,
@@ -36,7 +28,7 @@ export type {
   DefinedOutboxConsumerProps,
 } from './consumer/definition-props.js'
 export type { HoldProps } from './consumer/hold.js'
-export type { InboxProps, InboxTableFeatures, OwnInboxProps, SharedInboxProps } from './consumer/inbox.js'
+export type { InboxTableFeatures, OwnInboxProps, SharedInboxProps } from './consumer/inbox.js'
 export { OutboxConsumer } from './consumer/outbox-consumer.js'
 export type { ConsumerRetryProps } from './consumer/retry.js'
 export type { ContentFilter, FilterProps } from './consumer/rule.js'
@@ -56,3 +48,17 @@ export type {
   OutboxMonitoringProps,
 } from './monitoring/monitoring-props.js'
 export { OutboxMonitoring } from './monitoring/outbox-monitoring.js'
+
+// The older form of a consumer, without a definition
+
+export type {
+  AddConsumerProps,
+  AllEventsProps,
+  ConsumerProps,
+  HeldEventsProps,
+  OutboxConsumerProps,
+  SelectedEventsProps,
+  SourceEventsProps,
+  TypedEvent,
+} from './consumer/consumer-props.js'
+export type { InboxProps } from './consumer/inbox.js'

@@ -9,10 +9,13 @@ export type { RecordedEvent, RecordedWrite, RecorderOptions } from './recorded-t
 
 export { type DeliveredAs, type EventBridgeEvent, eventBridgeEvent } from './eventbridge-event.js'
 export {
-  type RecordConsumerOptions,
   type RecordDefinitionOptions,
   type RecordedConsumer,
   recordConsumer,
 } from './record-consumer.js'
 export type { HeldEvent, RecordedDeadLetter, RecordedRetry } from './recorded-queue.js'
 export { type SqsEventOptions, sqsEvent } from './sqs-event.js'
+
+// The older form of a consumer, without a definition
+
+export type { RecordConsumerOptions } from './record-consumer.js'

@@ -124,8 +124,9 @@ export class LinkedTypes {
   /** The code itself is the link if it names one exported type. With several, the links follow it. */
   code(code: string, named: ReadonlySet<Declaration>): string {
     const [only] = named
-    if (only === undefined) return `\`${code}\``
-    return named.size === 1 ? `[\`${code}\`](${this.#target(only)})` : `\`${code}\` (${this.list(named)})`
+    const span = code.includes('`') ? `\`\` ${code} \`\`` : `\`${code}\``
+    if (only === undefined) return span
+    return named.size === 1 ? `[${span}](${this.#target(only)})` : `${span} (${this.list(named)})`
   }
 
   list(named: ReadonlySet<Declaration>): string {
