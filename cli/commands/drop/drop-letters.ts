@@ -89,6 +89,7 @@ export function dropLetters(
         plan: { ...last, lost: recorded.lost },
         refusals: [...refusals, ...recorded.refusals],
         removal,
+        failedDrops: recorded.failed,
         skips: await neededSkips(source, [...recorded.lost, ...removal.removed.values()], stillDead),
       }
     },

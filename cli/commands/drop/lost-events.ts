@@ -1,6 +1,7 @@
 // Finds the named events that were published, but never reached a consumer. They have no dead letter, so their rows
 // describe them. Dropping one only writes the record.
 
+import { heldKey } from '../../../lib/consumer/inbox/held-copies.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { detailOf, EVENT_ATTRIBUTES, rowItem } from '../../replay/row-source.js'
@@ -10,7 +11,9 @@ import { eventIdWords, inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
+import { heldIdsAt } from '../shared/consumers/held-events.js'
 import type { LostEvent } from '../shared/consumers/letter.js'
+import type { FailedDrop } from '../shared/consumers/report.js'
 import { once } from '../shared/deployment/deployment.js'
 import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
@@ -21,6 +24,7 @@ import type { DropOptions } from './options.js'
 
 export interface LostSelection {
   readonly lost: readonly LostEvent[]
+  readonly failed: readonly FailedDrop[]
   /** A sentence for each of the other IDs. */
   readonly refusals: readonly string[]
 }
@@ -40,26 +44,28 @@ export class LostEvents {
   }
 
   /**
-   * Finds nothing without `--aggregate`. An error becomes that event's refusal.
+   * Finds nothing without `--aggregate`. An error of the check becomes that event's refusal.
    *
-   * @param onLost runs right after an event's check
+   * @param onLost runs right after an event's check. If it throws, the event is `failed`.
    */
   async find(
     eventIds: readonly string[],
-    onLost?: (event: LostEvent) => Promise<void>,
+    onLost: (event: LostEvent) => Promise<void> = () => Promise.resolve(),
   ): Promise<LostSelection> {
     const { aggregate } = this.#options
-    const [lost, refusals]: [LostEvent[], string[]] = [[], []]
-    if (aggregate === undefined) return { lost, refusals }
+    const [lost, failed, refusals]: [LostEvent[], FailedDrop[], string[]] = [[], [], []]
+    if (aggregate === undefined) return { lost, failed, refusals }
     for (const eventId of eventIds)
       try {
         const event = await this.#read(eventId, aggregate)
-        await onLost?.(event)
-        lost.push(event)
+        await onLost(event).then(
+          () => lost.push(event),
+          (error: unknown) => failed.push({ event, error }),
+        )
       } catch (error) {
         refusals.push(`Cannot drop ${eventId}: ${errorLine(error, this.#options)}`)
       }
-    return { lost, refusals }
+    return { lost, failed, refusals }
   }
 
   /** @throws CliError unless the event is lost, the SDK's error */
@@ -109,21 +115,35 @@ export class LostEvents {
     }
   }
 
-  async #assertLost(event: EventFacts): Promise<void> {
+  async #assertLost(event: EventFacts & AggregateName): Promise<void> {
     const { clients, consumer, clock } = this.#source
     const { name } = consumer
     const { drops } = await this.#records()
     const drop = drops.find((one) => one.consumer === name && one.eventId === event.eventId)
+    // This comes before the inbox, because a held event may be handled meanwhile.
+    const isHeld = await this.#isHeld(event)
     const [record] = (await readInbox(clients, consumer, [event.eventId], this.#options)) as [InboxRecord]
     if (record.kind === 'unread') throw new CliError(`cannot read the inbox: ${record.error}`)
     const now = clock.now()
-    // A held copy does not count, because it outlives a purged message.
-    const arrival = findArrival({ record, drop, isHeld: false, now })
+    const arrival = findArrival({ record, drop, isHeld, now })
     if (arrival?.kind === 'handled') throw new CliError(`${name} has already handled it`)
     if (arrival?.kind === 'running') throw new CliError(`${name} is handling it right now`)
     if (arrival?.kind === 'dropped')
       throw new CliError(`it was already dropped ${describeDrop(arrival.drop)}`)
+    // Its message would stay in the queue, where `verify` would take it for the earlier event's.
+    if (arrival?.kind === 'held')
+      throw new CliError(
+        `${name} holds it until an earlier event arrives. Resend or drop that one: see ${inlineCommand('history <Type/id>')}`,
+      )
     if (whyInboxIsInconclusive({ event, consumer, record, now }) !== undefined)
       throw new CliError(`${name} may have handled it, because no inbox would have a record of it`)
+  }
+
+  async #isHeld(event: EventFacts & AggregateName): Promise<boolean> {
+    const { clients, consumer, clock } = this.#source
+    const { name, inbox: table, hasHold } = consumer
+    if (table === undefined || hasHold !== true || event.position === undefined) return false
+    const key = heldKey({ consumer: name, table }, event, event.position)
+    return (await heldIdsAt(clients, table, [key], clock.now())).includes(event.eventId)
   }
 }

@@ -16,6 +16,12 @@ export interface Skipped {
   readonly why: string
 }
 
+/** A lost event whose drop could not be recorded. */
+export interface FailedDrop {
+  readonly event: LostEvent
+  readonly error: unknown
+}
+
 export interface Plan {
   readonly chosen: readonly Letter[]
   /** Only for `drop`: the named events that never reached the consumer. */
@@ -42,6 +48,7 @@ export interface RemovedLetters {
   readonly plan: Plan
   /** Absent if nothing was tried. */
   readonly removal?: Removal
+  readonly failedDrops?: readonly FailedDrop[]
   /** The letters that were sent after a newer event of their FIFO group, with that event's letter. */
   readonly outOfOrder?: ReadonlyMap<Letter, Letter>
 }
@@ -97,15 +104,18 @@ interface Reporting {
 function report(
   { verb, options, isDryRun }: Reporting,
   { consumer, ids, survey }: ChosenLetters,
-  { plan, removal, outOfOrder }: RemovedLetters,
+  { plan, removal, failedDrops = [], outOfOrder }: RemovedLetters,
 ): Report {
   const { lost = [] } = plan
   const removed = isDryRun ? plan.chosen : [...(removal?.removed.values() ?? [])]
   const done = [...lost, ...removed]
-  const failed = [...(removal?.failures.values() ?? [])].map(({ letter, error, isHalfDone }) => ({
-    letter,
-    why: `${isHalfDone ? `it was ${verb === 'dropped' ? 'recorded' : 'sent'}, but not deleted: ` : ''}${errorLine(error, options)}`,
-  }))
+  const unrecorded = failedDrops.map(({ event, error }) => ({ letter: event, error, isHalfDone: false }))
+  const failed = [...unrecorded, ...(removal?.failures.values() ?? [])].map(
+    ({ letter, error, isHalfDone }) => ({
+      letter,
+      why: `${isHalfDone ? `it was ${verb === 'dropped' ? 'recorded' : 'sent'}, but not deleted: ` : ''}${errorLine(error, options)}`,
+    }),
+  )
   const tried = new Set([...done, ...failed.map(({ letter }) => letter)].map(({ shown }) => shown.messageId))
   const left = plan.chosen.filter(({ shown }) => !tried.has(shown.messageId))
   const stayed = plan.skipped.filter(({ letter }) => !tried.has(letter.shown.messageId))

@@ -107,6 +107,24 @@ it('drops a missing event with the printed command, and only once', async () => 
   expect(await verify(['--resend', '--yes'])).toMatchObject({ code: 0, missing: 0, resent: [] })
 })
 
+it('reports a drop whose record cannot be written as failed', async () => {
+  const event = order('Placed', 'denied', 1)
+  await lose(event)
+  cloud.faults.inject({
+    service: 'dynamodb',
+    operation: 'PutItem',
+    kind: 'error',
+    code: 'AccessDeniedException',
+  })
+  onTestFinished(() => cloud.faults.clear())
+  const { code, out } = await cli([...(await readPrintedDrop()), '--yes'], ON_CALL)
+  expect(code).toBe(1)
+  expect(out.trim().split('\n')).toEqual([
+    expect.stringMatching(new RegExp(`^failed  ${event.eventId}  .*(denied|permission)`, 'i')),
+    '0 dropped, 0 skipped, 1 failed, 0 missing',
+  ])
+})
+
 it('does not drop an event that is handled while it asks', async () => {
   await lose(order('Placed', 'late', 1))
   const ask = async (): Promise<string> => {
@@ -184,4 +202,15 @@ it('prints the skip that an ordered consumer needs after a missing event is drop
   await must(...(/now waits .*outbox (skip [^`]*)/.exec(error)?.[1]?.split(' ') ?? []))
   await cloud.clock.advance('2m')
   expect(await effects('View', 'gap')).toEqual([1, 3])
+})
+
+it('does not drop a held event, whose message would then hide the lost one', async () => {
+  const held = order('Placed', 'held', 3)
+  await publish(order('Placed', 'held', 1))
+  await loseFor('View', order('Placed', 'held', 2))
+  await publish(held)
+  expect(
+    await cli(['drop', held.eventId, '--consumer', 'View', '--aggregate', 'Order/held', '--yes'], ON_CALL),
+  ).toMatchObject({ code: 1, error: expect.stringContaining('View holds it') })
+  expect(missingIn(await verify())).toEqual({ View: ['held2'] })
 })
