@@ -35,7 +35,6 @@ export const ENVIRONMENT = {
   verifyStack: 'OUTBOX_VERIFY_STACK',
   verifyOutbox: 'OUTBOX_VERIFY_OUTBOX',
   verifyRangeSeconds: 'OUTBOX_VERIFY_RANGE_SECONDS',
-  verifyConsumers: 'OUTBOX_VERIFY_CONSUMERS',
   consumerName: 'OUTBOX_CONSUMER_NAME',
   consumerDefinition: 'OUTBOX_CONSUMER_DEFINITION',
   subscribed: 'OUTBOX_SUBSCRIBED',
@@ -214,8 +213,6 @@ interface VerifierEnvironment {
   readonly stack: string
   readonly name: string
   readonly rangeSeconds: number
-  /** The consumers that the outbox's app declares. */
-  readonly consumerNames: readonly string[]
 }
 
 /** @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed */
@@ -224,7 +221,6 @@ export function parseVerifierEnvironment(environment: Environment): VerifierEnvi
     stack: required(environment, ENVIRONMENT.verifyStack),
     name: required(environment, ENVIRONMENT.verifyOutbox),
     rangeSeconds: integer(environment, ENVIRONMENT.verifyRangeSeconds),
-    consumerNames: texts(environment, ENVIRONMENT.verifyConsumers),
   }
 }
 

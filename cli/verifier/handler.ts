@@ -14,7 +14,7 @@ import { verifyReport } from '../commands/verify/report.js'
 import { verify } from '../commands/verify/verify.js'
 import { emitMetrics, type RunSummary, SKIPPED_MS, summarizeRun } from './run-summary.js'
 
-const { stack, name, rangeSeconds, consumerNames } = parseVerifierEnvironment(process.env)
+const { stack, name, rangeSeconds } = parseVerifierEnvironment(process.env)
 const target = { stack, outbox: name, region: process.env['AWS_REGION'] }
 const telemetry = new PowertoolsSink({ serviceName: name })
 
@@ -41,7 +41,7 @@ async function runCheck(): Promise<RunSummary> {
       clock,
     }
     const findings = await verify(context).select({ ...UNATTENDED, note: log })
-    const summary = summarizeRun(findings.verification, consumerNames)
+    const summary = summarizeRun(findings)
     emitMetrics(telemetry, summary)
 
     const { lines, hints = [], warnings = [] } = verifyReport(findings)

@@ -53,11 +53,6 @@ export function consumersOf(outbox: OperatedOutbox): GrantingConsumer[] {
     .flatMap(({ consumer, origin }) => (origin.outbox === outbox || listens(origin) ? consumer : []))
 }
 
-/** False for a consumer that gets only other services' events, for which this outbox has no rows. */
-export function receivesFrom(consumer: IConstruct, outbox: OperatedOutbox): boolean {
-  return outbox.sources.some((source) => consumers.get(consumer)?.origin.sources.includes(source))
-}
-
 /** Whether a role of the outbox's account can get a policy from the consumer's stack. */
 export function isDeployedWith(consumer: IConstruct, outbox: IConstruct): boolean {
   return (

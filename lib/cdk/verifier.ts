@@ -6,7 +6,6 @@ import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { isPlainObject } from '../util/json.js'
-import { consumersOf, isDeployedWith, receivesFrom } from './consumer-registry.js'
 import { type CommonFunctionOptions, functionSettings, outboxFunction } from './function.js'
 import type { OperatedOutbox } from './grants/operators.js'
 import { grantVerifier } from './grants/verifiers.js'
@@ -68,8 +67,6 @@ const MIN_RANGE_SECONDS = 26 * HOUR
 const TIME_OF_DAY = /^([01]\d|2[0-3]):[0-5]\d$/
 /** A run holds several hundred events at a time, and each can have 400 KB. */
 const MEMORY_MIB = 2_048
-/** All variables of a function share 4 KB. */
-const MAX_NAMES_CHARACTERS = 3_500
 /** A role's name has at most 64 characters, and the rest is for `-Verifier-` and the Region. */
 const ROLE_PREFIX_CHARACTERS = 36
 
@@ -119,10 +116,8 @@ export function createVerifier(
       [ENVIRONMENT.verifyStack]: Aws.STACK_NAME,
       [ENVIRONMENT.verifyOutbox]: outbox.outboxName,
       [ENVIRONMENT.verifyRangeSeconds]: String(seconds(range)),
-      [ENVIRONMENT.verifyConsumers]: Lazy.uncachedString({ produce: () => listConsumerNames(outbox) }),
     },
   })
-  verifierFunction.node.addValidation({ validate: () => validateNames(listConsumerNames(outbox)) })
   const role = verifierFunction.role as IRole
   referByName(role)
   grantVerifier(role, outbox)
@@ -134,20 +129,6 @@ export function createVerifier(
     target: verifierFunction,
   })
   return { verifierFunction, range }
-}
-
-function listConsumerNames(outbox: OperatedOutbox): string {
-  const covered = consumersOf(outbox).filter(
-    (consumer) => isDeployedWith(consumer, outbox) && receivesFrom(consumer, outbox),
-  )
-  return JSON.stringify(covered.map(({ consumerName }) => consumerName).sort())
-}
-
-function validateNames({ length }: string): string[] {
-  if (length <= MAX_NAMES_CHARACTERS) return []
-  return [
-    `Expected the consumers' names to fit into ${MAX_NAMES_CHARACTERS} characters with \`verify\`, got ${length}. Run the check in CI instead: see docs/nightly-check.md`,
-  ]
 }
 
 /** Roles are global, and one stack can be deployed to several Regions. */

@@ -49,7 +49,6 @@ it.each<[TransactionalOutboxProps, number, string]>([
   const environment = variables(template, 'OutboxVerifier')
   expect(parseVerifierEnvironment(environment)).toMatchObject({
     rangeSeconds: days * 86_400,
-    consumerNames: [],
   })
   // The commands recognise the other functions by their variables.
   expect(Object.keys(environment).filter((name) => /^OUTBOX_(?!VERIFY_)/.test(name))).toEqual([])
@@ -89,7 +88,6 @@ describe.each<[string, StackProps]>([
   it("attaches the other stack's policy by the role's name", () => {
     const { RoleName } = resource(after.shop, 'AWS::IAM::Role', 'OutboxVerifierRole').Properties
     expect(resource(after.team, POLICY, 'VerifierGrant').Properties['Roles']).toEqual([RoleName])
-    expect(variables(after.shop, 'OutboxVerifier')['OUTBOX_VERIFY_CONSUMERS']).toBe('["Audit","Mail"]')
   })
 
   it.each([
@@ -149,6 +147,23 @@ describe('the alarms', () => {
       expect(descriptionText(alarms.get(name)?.AlarmDescription ?? '')).toMatch(
         /outbox verify --since 144h --stack Shop`.*aws logs tail.*aws lambda invoke.*OutboxVerifier/,
       )
+    },
+  )
+
+  it.each([26, 48, 49])(
+    'verify-failing allows a slow run, but no failed one, with a range of %i hours',
+    (hours) => {
+      const template = setUpOutboxStack({ verify: { range: Duration.hours(hours) } }).template()
+      const simulate = (goodHours: number[]) =>
+        alarmHistory(alarmsOf(template).get('verify-failing'), 80 * 60, (minute) => ({
+          VerifyExpected: minute >= 0 && minute % 60 === 59 && 1,
+          VerifyCompleted: goodHours.includes(minute / 60) && 1,
+        }))
+      expect(simulate([25.25, 49, 73.25]).at(80 * 60)).toMatchObject({
+        state: 'OK',
+        since: expect.toSatisfy((minute) => minute <= 0),
+      })
+      expect(simulate([23, 71]).at(52 * 60).state).toBe('ALARM')
     },
   )
 

@@ -42,21 +42,20 @@ export async function findCheckedConsumers(
 ): Promise<{
   readonly checkedConsumers: CheckedConsumer[]
   readonly unchecked: UncheckedConsumer[]
+  readonly uncheckedInApp: readonly string[]
   readonly covered: Pick<FoundSubscriptions, 'subscriptions' | 'unread'>
   readonly stacks: readonly string[]
   readonly gaps: readonly string[]
 }> {
   const { consumer, consumerStack } = options
-  const { subscriptions, unread, stacks, unfoundStacks, edited, masked } = await readSubscriptions(
-    deployment,
-    {
+  const { subscriptions, unread, findUnreadInApp, stacks, unfoundStacks, edited, masked } =
+    await readSubscriptions(deployment, {
       now: clock.now(),
       since,
       reach: { stateAt: since },
       consumer,
       consumerStack,
-    },
-  )
+    })
   const found = await mapConcurrently(
     subscriptions,
     (one) =>
@@ -66,11 +65,15 @@ export async function findCheckedConsumers(
       })),
     { concurrency: CONCURRENT_CONSUMERS },
   )
+  const failed = found.filter((one) => 'error' in one)
   return {
     checkedConsumers: found.filter((one) => 'consumer' in one),
-    unchecked: [
-      ...found.filter((one) => 'error' in one),
-      ...unread.map(({ name, error }) => ({ name, error: error.message })),
+    unchecked: [...failed, ...unread.map(({ name, error }) => ({ name, error: error.message }))],
+    uncheckedInApp: [
+      ...failed.map(({ name }) => name),
+      ...(await findUnreadInApp()),
+      ...[...edited, ...masked].map((route) => route.consumer.name),
+      ...(unfoundStacks === 0 ? [] : [`${plural(unfoundStacks, 'stack')} not found`]),
     ],
     covered: { subscriptions, unread },
     stacks,

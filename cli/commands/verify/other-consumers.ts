@@ -27,6 +27,7 @@ interface CheckedScope {
 interface UnlistedConsumer {
   readonly name: string
   readonly gap: string
+  readonly isInApp: boolean
 }
 
 /** Finds nothing with `--consumer`. @throws the SDK's error */
@@ -34,9 +35,9 @@ export async function findOtherConsumers(
   context: VerifyContext,
   deployment: Deployment,
   scope: CheckedScope,
-): Promise<{ readonly foreign: string[]; readonly gaps: string[] }> {
+): Promise<{ readonly foreign: string[]; readonly gaps: string[]; readonly uncheckedInApp: string[] }> {
   const { options } = context
-  if (options.consumer !== undefined) return { foreign: [], gaps: [] }
+  if (options.consumer !== undefined) return { foreign: [], gaps: [], uncheckedInApp: [] }
   const unlisted = await findUnlistedConsumers(context, deployment, scope)
   const search = await findConsumers(deployment, { consumerStack: options.consumerStack })
   const { routes, unread } = await findForeignConsumers(deployment, search, options)
@@ -46,6 +47,7 @@ export async function findOtherConsumers(
   return {
     foreign: [...routes, ...unread].map(({ name }) => name).filter((name) => !reported.includes(name)),
     gaps: unlisted.map(({ gap }) => gap),
+    uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
   }
 }
 
@@ -61,7 +63,7 @@ async function findUnlistedConsumers(
     ...outbox.environment,
     [ENVIRONMENT.additionalSources]: JSON.stringify([...listed.slice(1), ...unlisted]),
   }
-  const { subscriptions, unread } = await readSubscriptions(
+  const { subscriptions, unread, findUnreadInApp } = await readSubscriptions(
     { ...deployment, outbox: { ...outbox, environment } },
     { now: clock.now(), since, reach: { stateAt: since }, consumerStack: options.consumerStack },
   )
@@ -77,11 +79,12 @@ async function findUnlistedConsumers(
       const command = `verify --consumer ${shellWord(name)} --consumer-stack ${shellWord(stack)} --since ${new Date(since).toISOString()}`
       return wanted.length === 0
         ? []
-        : { name, gap: `${describeGap(name, wanted)}, or run ${inlineCommand(command)}.` }
+        : { name, isInApp: true, gap: `${describeGap(name, wanted)}, or run ${inlineCommand(command)}.` }
     })
+  const inApp = await findUnreadInApp()
   const unreadable = unread
     .filter(({ name }) => !covered.unread.some((one) => one.name === name))
-    .map(({ name }) => ({ name, gap: `${describeGap(name, unlisted)}.` }))
+    .map(({ name }) => ({ name, isInApp: inApp.includes(name), gap: `${describeGap(name, unlisted)}.` }))
   return [...readable, ...unreadable]
 }
 

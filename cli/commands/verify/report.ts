@@ -10,7 +10,7 @@ import type { Findings } from './verify.js'
 const MAX_LISTED = 50
 const MAX_EARLIER_LISTED = 5
 
-export function verifyReport({ verification, missed }: Findings): Report {
+export function verifyReport({ verification, missed }: Pick<Findings, 'verification' | 'missed'>): Report {
   const { missing, errors } = verification
   const next = missing > 0 ? ' Fix the cause, then run this command again with --resend.' : ''
   return {

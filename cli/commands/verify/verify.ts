@@ -33,6 +33,8 @@ export interface Findings {
   readonly verification: Verification
   /** The consumers that miss an event. */
   readonly missed: readonly ReconciledConsumer[]
+  /** The consumers and stacks of the outbox's app that were not fully checked. `unread-in-app.ts` says which are the app's. */
+  readonly uncheckedInApp: readonly string[]
 }
 
 /** `select` throws if the outbox's stack or rows cannot be read. A consumer's failure goes into `errors`. */
@@ -75,6 +77,14 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
   const gaps = [...rows.gaps, ...unpublished, ...search.gaps, ...others.gaps]
   if (consumers.length === 0) gaps.push('Found no consumer.')
   const hasCheckedAll = options.consumer === undefined && failed.length + others.gaps.length === 0
+  const uncheckedInApp = new Set([
+    ...search.uncheckedInApp,
+    ...others.uncheckedInApp,
+    ...reconciler.failed.map(({ name }) => name),
+    ...reconciled
+      .filter(({ tally }) => tally.unknown.has('otherReader'))
+      .map(({ consumer }) => consumer.name),
+  ])
   return {
     verification: {
       outbox: outbox.name,
@@ -94,6 +104,7 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
       ],
     },
     missed: reconciled.filter(({ missing }) => missing.length > 0),
+    uncheckedInApp: [...uncheckedInApp].sort(),
   }
 }
 

@@ -67,6 +67,7 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     expect(countsIn(await verify(['--consumer', 'Stock', '--consumer-stack', 'Team']))).toEqual({
       Stock: { handled: 1 },
     })
+    expect(await runVerifier(cloud)).toMatchObject({ completed: false, unchecked: ['Stock'] })
   })
 
   it.each([['history'], ['erase', '--dry-run']])('%s names that consumer too', async (...words) => {

@@ -1,13 +1,20 @@
 // The nightly check on the classic bus, with an archive and a customer key, in two stacks. Each test continues where the one before ended.
 
+import { copyFile } from 'node:fs/promises'
+import { join } from 'node:path'
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch'
 import {
   DeleteRuleCommand,
+  DescribeRuleCommand,
   DisableRuleCommand,
   EnableRuleCommand,
+  PutRuleCommand,
+  PutTargetsCommand,
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
-import { afterAll, expect, it } from 'vitest'
+import { GetFunctionConfigurationCommand, UpdateFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { AwsError } from 'serverless-outbox/local'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { awsClients } from '../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../commands/shared/aws/find-outbox.js'
 import { type Deployed, order, setUp } from '../commands/verify/set-up.js'
@@ -91,6 +98,61 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
   await repair()
   expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
   expect(await readAlarm()).toBe('OK')
+})
+
+it("does not complete while a consumer's live pattern is not in its stack's events", async () => {
+  const rule = await events.send(new DescribeRuleCommand(findRule('Team/Mail')))
+  await events.send(new PutRuleCommand({ ...rule, Name: rule.Name, EventPattern: '{"source":["shop"]}' }))
+  const summary = await runVerifier(cloud)
+  await events.send(new PutRuleCommand({ ...rule, Name: rule.Name }))
+  expect(summary).toMatchObject({ completed: false, unchecked: ['Mail'] })
+})
+
+it("does not complete while it finds only some of the app's stacks", async () => {
+  const FunctionName = cloud.physicalId('Shop/Outbox/Sweeper')
+  const { Environment } = await clients.lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+  const nameStacks = (OUTBOX_CONSUMER_STACKS: string) => {
+    const Variables = { ...Environment?.Variables, OUTBOX_CONSUMER_STACKS }
+    return clients.lambda.send(
+      new UpdateFunctionConfigurationCommand({ FunctionName, Environment: { Variables } }),
+    )
+  }
+  await nameStacks('Team,+1')
+  const summary = await runVerifier(cloud)
+  await nameStacks('Team')
+  expect(summary).toMatchObject({ completed: false, unchecked: ['1 stack not found'] })
+})
+
+const WITH_EXTRA: readonly Deployed[] = [...CONSUMERS, { name: 'Extra', types: ['Sent'], isNested: true }]
+
+/** Leaves each stack at another version of the app, as `cdk deploy --exclusively` can. */
+async function deploySeparately(shop: readonly Deployed[], team: readonly Deployed[]): Promise<void> {
+  const [from, to] = [assembly(shop), assembly(team)]
+  await copyFile(join(from, 'Shop.template.json'), join(to, 'Shop.template.json'))
+  await cloud.deploy(to)
+}
+
+it("completes beside another app's consumer, while one of its own is not deployed", async () => {
+  await deploySeparately(WITH_EXTRA, CONSUMERS)
+  const rule = await events.send(new DescribeRuleCommand(findRule('Team/Mail')))
+  const [Name, Description] = ['Billing', rule.Description?.replace('Mail', 'Billing')]
+  const Targets = [{ Id: 'Target0', Arn: `arn:aws:sqs:${cloud.region}:${cloud.accountId}:billing` }]
+  await events.send(new PutRuleCommand({ ...rule, Name, Description }))
+  await events.send(new PutTargetsCommand({ EventBusName: rule.EventBusName, Rule: Name, Targets }))
+  expect(await runVerifier(cloud)).toMatchObject({ completed: true, unchecked: [] })
+  expect(cloud.logLines(VERIFIER).join('\n')).toContain('Billing was not checked')
+})
+
+it("does not complete while it cannot read a consumer that was added without the outbox's stack", async () => {
+  await deploySeparately(CONSUMERS, WITH_EXTRA)
+  onTestFinished(
+    cloud.intercept(async ({ operation, input }, next) => {
+      if (operation === 'DescribeStackEvents' && JSON.stringify(input).includes('ExtraStack'))
+        throw new AwsError('AccessDenied', 'Denied by the test.', 403)
+      return next()
+    }),
+  )
+  expect(await runVerifier(cloud)).toMatchObject({ completed: false, unchecked: ['Extra'] })
 })
 
 it('finds the loss of a consumer whose rule was deleted', async () => {

@@ -14,11 +14,14 @@ import type { NightlyCheck } from '../verifier.js'
 import type { AlarmPlan } from './alarm-plan.js'
 
 /**
- * These make 50 hours, so one failed night raises no alarm, even if the next run is slow. Each period has a sweep.
- * CloudWatch allows more than a day only with periods of at least an hour.
+ * Each period has a sweep. CloudWatch allows more than a day only with periods of at least an hour.
  * https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html
  */
-const FAILING = { period: Duration.hours(2), periods: 25 } as const
+const PERIOD_HOURS = 2
+/** One failed night raises no alarm, even if the next run is slow. That run makes up for it if the range is this long. */
+const TWO_NIGHTS_HOURS = 50
+/** A day, a period for a slow run, and a new stack's first period, which may be almost over when it gets data. */
+const ONE_NIGHT_HOURS = 28
 
 export function verifyAlarms(
   outboxName: string,
@@ -31,6 +34,7 @@ export function verifyAlarms(
       dimensionsMap: { [METRICS_DIMENSION]: outboxName },
       statistic: Stats.MAXIMUM,
     })
+  const failingHours = seconds(range) >= TWO_NIGHTS_HOURS * HOUR ? TWO_NIGHTS_HOURS : ONE_NIGHT_HOURS
   const advice = {
     command: `verify --since ${Math.ceil(seconds(range) / HOUR)}h`,
     lastStep: `A good run ends this alarm. To start one: \`aws lambda invoke --function-name ${verifierFunction.functionName} --invocation-type Event /dev/null\`.`,
@@ -46,7 +50,7 @@ export function verifyAlarms(
     },
     verifyFailing: {
       ...advice,
-      meaning: 'The nightly check has not checked all consumers for two days.',
+      meaning: `The nightly check has not checked all consumers for ${failingHours} hours.`,
       // Only the time since the check was turned on has data, so a new alarm is quiet. The sweeper reports that time,
       // because a verifier whose schedule is broken reports nothing.
       metric: new MathExpression({
@@ -56,11 +60,11 @@ export function verifyAlarms(
           expected: metric(VERIFY_METRIC.expected),
           completed: metric(VERIFY_METRIC.completed),
         },
-        period: FAILING.period,
+        period: Duration.hours(PERIOD_HOURS),
       }),
       comparison: ComparisonOperator.LESS_THAN_THRESHOLD,
       threshold: 1,
-      periods: FAILING.periods,
+      periods: failingHours / PERIOD_HOURS,
     },
   }
 }

@@ -6,16 +6,15 @@ import { expect, it } from 'vitest'
 import { billed, placed, shipped, uploaded } from '../../sources/events.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { setUpDefinedConsumer } from '../../support/cdk/defined-consumer.js'
-import { resource, setUpOutboxStack, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const define = (options: object) => defineConsumer('Consumer', { effects: 'transaction', ...options })
 
-function addConsumer(options: object, props: object = {}, verify = false): Stack {
+function addConsumer(options: object, props: object = {}): Stack {
   const { stack, outbox } = setUpOutboxStack({
     source: 'shop',
     additionalSources: ['billing'],
     monitoring: false,
-    verify,
   })
   outbox.addConsumer(define(options), { handler: handlerFunction(stack), scope: stack, ...props })
   return stack
@@ -76,10 +75,9 @@ it.each([
   expectSources(stack, [source ?? 'aws.s3'])
 })
 
-it('a foreign source is not guarded, and the nightly check does not expect its consumer', () => {
-  const template = Template.fromStack(addConsumer({ events: [shipped] }, {}, true))
+it('a foreign source is not guarded', () => {
+  const template = Template.fromStack(addConsumer({ events: [shipped] }))
   expect(JSON.stringify(template.findResources('AWS::Events::EventBusPolicy'))).not.toContain('carrier')
-  expect(variables(template, 'OutboxVerifier')['OUTBOX_VERIFY_CONSUMERS']).toBe('[]')
 })
 
 it.each([

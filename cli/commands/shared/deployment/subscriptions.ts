@@ -27,6 +27,7 @@ import {
   listensToOutbox,
   type Timeline,
 } from './subscription-periods.js'
+import { findUnreadInApp, type UnreadPart } from './unread-in-app.js'
 
 interface SubscriptionSearch {
   readonly now: number
@@ -45,6 +46,14 @@ interface UnreadHistory {
   readonly error: CliError
 }
 
+/** A consumer as a stack's events or the bus show it. One with an `id` has a route that could not be read. */
+interface KnownConsumer {
+  readonly name: string
+  readonly queueArn?: string
+  readonly stack?: string
+  readonly id?: string
+}
+
 interface UnconfirmedRoute {
   readonly id: string
   readonly stack: string
@@ -56,6 +65,8 @@ export interface FoundSubscriptions {
   readonly subscriptions: readonly Subscription[]
   /** The consumers and stacks whose history could not be read. */
   readonly unread: readonly UnreadHistory[]
+  /** The names of those that belong to the outbox's app. It can take a call for each one's route. */
+  readonly findUnreadInApp: () => Promise<string[]>
   /** The rules and subscribers whose live pattern is not the deployed one. */
   readonly edited: readonly UnconfirmedRoute[]
   /** Those whose deployed pattern may have masked values, and that have no live pattern to show them. */
@@ -101,14 +112,24 @@ export async function readSubscriptions(
   const subscriptions = buildSubscriptions(timeline, deployed.filter(isChosen), undeployed, since)
 
   const known = onlyStack === undefined ? [...deployed, ...live.routes, ...live.unread] : deployed
-  const unread = listUnreadConsumers(known.filter(isChosen), subscriptions, errors)
+  const lacking = listUnreadConsumers(known.filter(isChosen), subscriptions)
+  const unread = listNames(lacking).map((name) => ({
+    name,
+    error: explainUnreadable(name, errors.get(name)),
+  }))
   if (consumer !== undefined) assertOne(consumer, subscriptions.length + unread.length, listNames(known))
-  const unreported = unreadStacks.filter(
-    (stack) => !unread.some(({ error }) => error.cause === stack.error.cause),
-  )
+  const unreported = unreadStacks
+    .filter((stack) => !unread.some(({ error }) => error.cause === stack.cause))
+    .map(({ name, cause }) => ({ name, error: explainUnreadable(name, cause) }))
+  const unreadConsumers = lacking.map((one) => ({
+    name: one.name,
+    cause: errors.get(one.name),
+    ...locateConsumer(one, routes, stacks),
+  }))
   return {
     subscriptions,
     unread: consumer === undefined ? [...unread, ...unreported] : unread,
+    findUnreadInApp: () => findUnreadInApp(deployment, stacks, [...unreadConsumers, ...unreadStacks]),
     ...compareWithLive(timeline, subscriptions, routes),
     stacks: stacks.histories.map(({ name }) => name),
     unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
@@ -169,18 +190,18 @@ async function readConsumerStacks(
 async function readSearchedStacks(
   histories: StackHistories,
   { stacks, unsearched }: ConsumerSearch,
-): Promise<UnreadHistory[]> {
-  const errors = new Map<string, unknown>()
+): Promise<UnreadPart[]> {
+  const errors = new Map<string, Omit<UnreadPart, 'name'>>()
   for (const { name, relation } of stacks)
     await histories.read(name).catch((error: unknown) => {
-      if (isWorthReporting(relation, error)) errors.set(`stack ${name}`, error)
+      if (isWorthReporting(relation, error)) errors.set(`stack ${name}`, { stack: name, cause: error })
     })
   // A stack's whole history can show a consumer that the search could not identify.
   for (const { place, stack, error } of unsearched)
-    if (stack === undefined) errors.set(place, error)
+    if (stack === undefined) errors.set(place, { cause: error })
     else if (!stacks.some(({ name }) => name === stack))
-      await histories.read(stack).catch((cause: unknown) => errors.set(place, cause))
-  return [...errors].map(([name, error]) => ({ name, error: explainUnreadable(name, error) }))
+      await histories.read(stack).catch((cause: unknown) => errors.set(place, { stack, cause }))
+  return [...errors].map(([name, failure]) => ({ name, ...failure }))
 }
 
 /** @param undeployed the live rules and subscribers that none of the stacks has */
@@ -202,15 +223,26 @@ function buildSubscriptions(
 
 /** The consumers that are known to exist, but got no subscription. */
 function listUnreadConsumers(
-  known: readonly { readonly name: string; readonly queueArn?: string }[],
+  known: readonly KnownConsumer[],
   subscriptions: readonly Subscription[],
-  errors: ReadonlyMap<string | undefined, unknown>,
-): UnreadHistory[] {
-  const lacking = known.filter(
+): KnownConsumer[] {
+  return known.filter(
     ({ name, queueArn }) =>
       !subscriptions.some((one) => (queueArn ? one.queueArn === queueArn : one.name === name)),
   )
-  return listNames(lacking).map((name) => ({ name, error: explainUnreadable(name, errors.get(name)) }))
+}
+
+function locateConsumer(
+  { name, queueArn, stack, id }: KnownConsumer,
+  routes: readonly LiveRoute[],
+  stacks: StackHistories,
+): Pick<UnreadPart, 'stack' | 'routeIds'> {
+  if (stack !== undefined) return { stack }
+  const isOwn = (route: LiveRoute): boolean =>
+    route.name === name && (route.queueArns.length === 0 || route.queueArns.includes(queueArn))
+  // An unreadable subscriber need not be a consumer's. If its stack was read, the events have shown whether it is.
+  const mayBeOwn = (route: LiveRoute): boolean => route.id === id && !stacks.has(id)
+  return { routeIds: routes.filter((route) => isOwn(route) || mayBeOwn(route)).map((route) => route.id) }
 }
 
 function restorePatterns(history: StackHistory, live: readonly LiveRoute[]): StackHistory {
