@@ -71,7 +71,7 @@ export type OutboxAlarms = Readonly<Record<OutboxAlarmName, Alarm>> & {
   readonly busDeadLetters?: Alarm
   /** The nightly check found events that a consumer has missed. Only with `verify`. */
   readonly eventsMissing?: Alarm
-  /** The nightly check has not checked all of the app's consumers for two days. Only with `verify`. */
+  /** The nightly check has not checked all of the app's consumers for 50 hours, or 28 with a shorter range. Only with `verify`. */
   readonly verifyFailing?: Alarm
 }
 
