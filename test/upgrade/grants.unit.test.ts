@@ -1,5 +1,5 @@
 import { App, Stack } from 'aws-cdk-lib'
-import { AccountRootPrincipal, CfnPolicy, Role } from 'aws-cdk-lib/aws-iam'
+import { AccountRootPrincipal, CfnManagedPolicy, CfnPolicy, Role } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import * as today from 'serverless-outbox/cdk'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -18,7 +18,8 @@ function rightsByGrant(
   { TransactionalOutbox }: typeof today,
   props: today.TransactionalOutboxProps,
 ): Record<string, string[]> {
-  const stack = new Stack(new App(), 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
+  const app = new App()
+  const stack = new Stack(app, 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
   const encryptionKey = new Key(stack, 'Key')
   const outbox = new TransactionalOutbox(stack, 'Outbox', { ...props, encryptionKey, monitoring: false })
   const handler = handlerFunction(stack)
@@ -38,15 +39,27 @@ function rightsByGrant(
         return role
       }),
   )
-  return Object.fromEntries(
+  const listRights = (policies: (CfnPolicy | CfnManagedPolicy)[]) =>
+    [
+      ...new Set(
+        policies.flatMap((policy) => stack.resolve(policy.policyDocument).Statement).flatMap(rightsOf),
+      ),
+    ].sort()
+  const inline = Object.fromEntries(
     [handler, ...roles].map(({ node }) => {
       const policies = node.findAll().filter((construct) => construct instanceof CfnPolicy)
-      const rights = policies
-        .flatMap((policy) => stack.resolve(policy.policyDocument).Statement)
-        .flatMap(rightsOf)
-      return [node.id, [...new Set(rights)].sort()]
+      return [node.id, listRights(policies)]
     }),
   )
+  // Grants that cover all stacks create their managed policies at synth.
+  app.synth({ skipValidation: true })
+  const managed = stack.node.children
+    .filter(({ node }) => /^(OnCall|Verify)/.test(node.id))
+    .map(({ node }) => [
+      node.id,
+      listRights(node.findAll().filter((construct) => construct instanceof CfnManagedPolicy)),
+    ])
+  return { ...inline, ...Object.fromEntries(managed) }
 }
 
 /** One line for each action on each resource. */
@@ -74,6 +87,9 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.4.0')))(
     ])('with %s', (_, props) => {
       const released = rightsByGrant(release, props)
       expect(released['outbox.grantOperate']?.join()).toContain('dynamodb:DescribeTable')
+      expect(Object.keys(released).some((name) => name.startsWith('OnCall'))).toBe(
+        'outbox.grantOnCall' in released,
+      )
       expect(rightsByGrant(today, props)).toMatchObject(released)
     })
   },
