@@ -20,11 +20,9 @@ it.each([
   }
   const [sqs, cloudWatch] = [mockClient(SQSClient), mockClient(CloudWatchClient)]
   sqs.on(ReceiveMessageCommand).resolves({ Messages: [{ ReceiptHandle: 'receipt' }] })
-  cloudWatch
-    .on(DescribeAlarmsCommand)
-    .callsFake(() => ({
-      MetricAlarms: [{ Namespace: 'AWS/SQS', StateValue: now >= minutes * 60_000 ? 'ALARM' : 'OK' }],
-    }))
+  cloudWatch.on(DescribeAlarmsCommand).callsFake(() => ({
+    MetricAlarms: [{ Namespace: 'AWS/SQS', StateValue: now >= minutes * 60_000 ? 'ALARM' : 'OK' }],
+  }))
   cloudWatch
     .on(GetMetricDataCommand)
     .callsFake(() => ({ MetricDataResults: [{ Values: now >= minutes * 60_000 ? [count] : [] }] }))
