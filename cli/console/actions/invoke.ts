@@ -32,7 +32,8 @@ export async function invokeTargets(
   ])
   for (const { ref } of cloud.resources('AWS::Lambda::Function')) {
     const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName: ref }))
-    if (Environment?.Variables?.[ENVIRONMENT.keeperQueueName] !== undefined) own.push(ref)
+    const variables = Environment?.Variables ?? {}
+    if (ENVIRONMENT.keeperQueueName in variables || ENVIRONMENT.verifyOutbox in variables) own.push(ref)
   }
   const urls = cloud.resources('AWS::Lambda::Url')
   const functions = cloud.resources('AWS::Lambda::Function').filter(({ ref }) => !own.includes(ref))

@@ -283,7 +283,7 @@ it('can be used with only a keyboard', async () => {
 
 it('sends a request that the app did not declare', async () => {
   await page.getByText('Invoke a function').click()
-  expect(await page.getByRole('option', { name: /Relay|Sweeper|Redrive/ }).count()).toBe(0)
+  expect(await page.getByRole('option', { name: /Relay|Sweeper|Redrive|Verifier/ }).count()).toBe(0)
   expect(await page.getByRole('option').nth(1).textContent()).toContain('OrdersApi')
   const orderId = crypto.randomUUID()
   const lines = [{ sku: 'cup', quantity: 1, priceCents: 500 }]
