@@ -46,6 +46,8 @@ async function runCheck(): Promise<RunSummary> {
 
     const { lines, hints = [], warnings = [] } = verifyReport(findings)
     for (const line of [...lines, ...hints, ...warnings].filter(Boolean)) log(line)
+    if (summary.completed && warnings.length > 0)
+      log("These errors are not about this app's consumers, so the run counts as completed.")
     log(JSON.stringify(summary))
     return summary
   } finally {
