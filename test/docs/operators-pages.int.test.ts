@@ -21,6 +21,9 @@ const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
  */
 const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |recover |doctor --stack )/
 
+/** A stack without an outbox, and a missing event. These run in foreign-consumers.int.test.ts and verify.busy.int.test.ts. */
+const NEEDS_OTHER_STATE = / --stack Depot| drop \S+ --consumer \S+ --aggregate /
+
 /** These pages need a different state. Their commands run in the tutorial's test, test/operations and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = ['docs/guide/01-start.md', 'docs/operations.md', 'docs/personal-data.md']
 
@@ -74,7 +77,9 @@ const COMMANDS = WRITTEN_PAGES.filter((page) => !PAGES_WITH_OTHER_TESTS.includes
   .filter((page) => !PROCEDURES.test(page))
   .map((page) => ({
     page,
-    commands: shellCommands(page).filter(({ command }) => OPERATOR_COMMAND.test(command)),
+    commands: shellCommands(page).filter(
+      ({ command }) => OPERATOR_COMMAND.test(command) && !NEEDS_OTHER_STATE.test(command),
+    ),
   }))
   .filter(({ commands }) => commands.length > 0)
 
