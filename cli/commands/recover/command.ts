@@ -3,6 +3,7 @@ import { systemClock } from '../../../lib/util/clock.js'
 import { stackArgument, tidy } from '../arguments.js'
 import { runChange } from '../frame.js'
 import { withOperateOptions } from '../options.js'
+import type { Scope } from '../shared/deployment/deployment.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import type { RecoverOptions } from './options.js'
 
@@ -32,21 +33,37 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     const { withOutbox } = await import('../shared/with-outbox.js')
     const { outboxBuses } = await import('../shared/aws/outbox-buses.js')
     const { recover } = await import('./recover.js')
-    const { recoverClassic } = await import('./recover-classic.js')
+    const { createConsumerScope, createDeployment } = await import('../shared/deployment/deployment.js')
+    const { hasForeignRule, recoverClassic } = await import('./recover-classic.js')
     const { recoverLeftover } = await import('./recover-leftover.js')
     const { LEFTOVER_PRINTER, RECOVER_PRINTER } = await import('./report.js')
+    const request = { name: name ?? '', options }
+    const fromRule = (scope: Scope): Promise<ExitCode> =>
+      runChange(recoverClassic(scope, request), RECOVER_PRINTER, options, terminal)
     ended(
-      await withOutbox({ ...options, consumer: name }, terminal, (clients, outbox) => {
-        if (from !== undefined) {
-          const run = { clients, outbox, name, from, options, clock: systemClock }
-          return runChange(recoverLeftover(run), LEFTOVER_PRINTER, options, terminal)
-        }
-        const run = { clients, outbox, name: name ?? '', options }
-        const { custom } = outboxBuses(outbox)
-        return custom === undefined
-          ? runChange(recoverClassic(run), RECOVER_PRINTER, options, terminal)
-          : runChange(recover(run, custom), RECOVER_PRINTER, options, terminal)
-      }),
+      await withOutbox(
+        { ...options, consumer: name },
+        terminal,
+        async (clients, outbox) => {
+          if (from !== undefined) {
+            const run = { clients, outbox, name, from, options, clock: systemClock }
+            return runChange(recoverLeftover(run), LEFTOVER_PRINTER, options, terminal)
+          }
+          const deployment = createDeployment(clients, outbox)
+          const { custom } = outboxBuses(outbox)
+          return custom === undefined || (await hasForeignRule(deployment, request))
+            ? fromRule(deployment)
+            : runChange(
+                recover({ clients, outbox, ...request }, deployment, custom),
+                RECOVER_PRINTER,
+                options,
+                terminal,
+              )
+        },
+        from === undefined
+          ? { withoutOutbox: (clients, stack) => fromRule(createConsumerScope(clients, stack)) }
+          : {},
+      ),
     )
   })
 }

@@ -1,16 +1,21 @@
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError } from '../errors.js'
-import type { Operation } from '../operation.js'
+import type { Feedback, Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
-import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
-import { findConsumers, namedConsumer } from '../shared/deployment/find-consumers.js'
-import { repeatsFor } from '../shared/outcomes/repeats.js'
+import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
+import type { Deployment, Scope } from '../shared/deployment/deployment.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { findForeignConsumers, findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
+import type { ConsumerRoute } from '../shared/deployment/routes.js'
+import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
 import type { Recovered, RecoverPlan, RecoverRun } from './recover.js'
 import { Tally } from './tally.js'
+
+type Request = Pick<RecoverRun, 'name' | 'options'>
 
 interface ClassicPlan extends RecoverPlan {
   readonly consumer: Consumer
@@ -18,12 +23,11 @@ interface ClassicPlan extends RecoverPlan {
   readonly undeliveredUrl: string
 }
 
-/** Empties a rule's undelivered queue, which holds whole events, into its consumer's queue. */
-export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovered> {
-  const { clients, outbox } = run
-  const deployment = createDeployment(clients, outbox)
+/** Empties a rule's undelivered queue, which holds whole events, into its consumer's queue. That needs no outbox. */
+export function recoverClassic(scope: Scope, run: Request): Operation<ClassicPlan, Recovered> {
+  const { clients } = scope
   return {
-    select: () => planOf(run, deployment),
+    select: () => makePlan(scope, run),
     apply: async ({ consumer, patterns, undeliveredUrl }, feedback) => {
       const { isInterrupted, progress } = feedback
       const tally = new Tally(progress)
@@ -32,8 +36,7 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
         leftover: { kind: 'undelivered queue', address: undeliveredUrl },
         consumer,
         patterns,
-        findRepeats: await repeatsFor({ deployment, options: run.options }, consumer, feedback),
-        eventBusArn: outbox.eventBusArn,
+        findRepeats: await searchFormerInboxes(scope, run, consumer, feedback),
         // However old they are, the consumer would have got them if its queue had been reachable.
         includesOld: true,
         clock: systemClock,
@@ -48,19 +51,53 @@ export function recoverClassic(run: RecoverRun): Operation<ClassicPlan, Recovere
   }
 }
 
-async function planOf(
-  { clients, outbox, name, options }: RecoverRun,
-  deployment: Deployment,
-): Promise<ClassicPlan> {
-  const consumer = await namedConsumer(deployment, name, options)
-  const { routes } = await findConsumers(deployment, options)
-  const route = routes.find(({ queueArn }) => queueName(queueArn) === queueName(consumer.queueUrl))
+async function makePlan(scope: Scope, run: Request): Promise<ClassicPlan> {
+  const { name, options } = run
+  const consumer = await findOwnOrForeign(scope, name, options)
+  const route = await findRuleRoute(scope, run, consumer)
   const [arn] = route?.undeliveredArns ?? []
   if (route === undefined || arn === undefined)
     throw new CliError(
-      `Consumer ${name} has no rule with an undelivered queue on the bus of ${outbox.name}. Check --stack and --outbox, or run ${inlineCommand('doctor')}`,
+      `Consumer ${name} has no rule with an undelivered queue. If it has a subscriber, use the publisher's stack. Check --stack and --outbox, or run ${inlineCommand('doctor')}`,
     )
-  const undeliveredUrl = await queueUrl(clients, arn)
-  const records = (await queueDepth(clients, Promise.resolve(undeliveredUrl))) ?? 0
+  const undeliveredUrl = await queueUrl(scope.clients, arn)
+  const records = (await queueDepth(scope.clients, Promise.resolve(undeliveredUrl))) ?? 0
   return { name, records, consumer, patterns: route.patterns, undeliveredUrl }
+}
+
+async function findRuleRoute(
+  scope: Scope,
+  { options }: Request,
+  consumer: Consumer,
+): Promise<ConsumerRoute | undefined> {
+  const fillsQueue = ({ queueArn }: ConsumerRoute): boolean =>
+    queueName(queueArn) === queueName(consumer.queueUrl)
+  const own =
+    scope.outbox === undefined ? undefined : (await findConsumers(scope, options)).routes.find(fillsQueue)
+  const stack = consumer.foreignStack ?? options.consumerStack
+  if (own !== undefined || stack === undefined) return own
+  const { routes } = await findConsumersInStack(scope, stack)
+  return routes.find((route) => fillsQueue(route) && route.listed.rule !== undefined)
+}
+
+/** Whether this names a consumer that hears another service through a rule. False if that cannot be read. */
+export async function hasForeignRule(deployment: Deployment, { name, options }: Request): Promise<boolean> {
+  const own = await findConsumers(deployment, options).catch(() => undefined)
+  if (own === undefined || [...own.routes, ...own.unread].some((one) => one.name === name)) return false
+  const { routes } = await findForeignConsumers(deployment, own, options)
+  return routes.some((route) => route.name === name && route.listed.rule !== undefined)
+}
+
+async function searchFormerInboxes(
+  scope: Scope,
+  { options }: Request,
+  consumer: Consumer,
+  feedback: Feedback,
+): Promise<FindRepeats> {
+  if (scope.outbox !== undefined) return repeatsFor({ deployment: scope, options }, consumer, feedback)
+  if (consumer.inbox !== undefined)
+    feedback.note(
+      'Cannot look for a former inbox without an outbox. If you have renamed the consumer, an event may take effect again.',
+    )
+  return async () => new Map()
 }

@@ -12,7 +12,7 @@ import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { type ConsumerQueue, queueName } from '../shared/deployment/consumer-queue.js'
-import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
@@ -65,9 +65,9 @@ interface FoundSubscription extends Omit<Subscription, 'findRepeats'> {
 /** Empties a subscriber's undelivered queue into its consumer's queue. */
 export function recover(
   run: RecoverRun,
+  deployment: Deployment,
   custom: string,
 ): Operation<RecoverPlan & FoundSubscription, Recovered> {
-  const deployment = createDeployment(run.clients, run.outbox)
   return {
     select: async () => {
       const subscription = await findSubscription(run, deployment, custom)

@@ -114,7 +114,7 @@ export function findingsOf(
     findings.push(
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
-        `fix the cause, then ${suggestOutboxCommand(`recover ${target}`, isForeign)}, before they expire; docs/operations.md#consumer-undelivered`,
+        `fix the cause, then ${inlineCommand(`recover ${target}`)}, before they expire; docs/operations.md#consumer-undelivered`,
       ),
     )
   if (mapping === 'Disabled')

@@ -59,6 +59,9 @@ const { cloud, folder, queues } = await setUpCliCloud({ monitoring: false }, (sh
     return role
   }
   grant('Team')
+  const rescuer = grant('Rescuer')
+  outbox.grantOperate(rescuer)
+  for (const consumer of consumers) consumer.grantRecover(rescuer)
   grant('Checker').addToRolePolicy(new PolicyStatement({ actions: EXTRA_ACTIONS, resources: ['*'] }))
   outbox.grantOperate(grant('Operator'))
 })
@@ -76,12 +79,10 @@ async function run(role: string, stack: string, words: string) {
   return { ...result, text: `${result.out}${result.error}`.replace(/ +/g, ' ') }
 }
 
-async function addDeadLetter(path: string): Promise<string> {
+async function addDeadLetter(path: string, queue = 'DeadLetterQueue'): Promise<string> {
   const event = thingHappened.create({ aggregateId: '1', data: { text: 'the payload' } })
   const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'bank' }))
-  await queues.send(
-    new SendMessageCommand({ QueueUrl: cloud.physicalId(`${path}/DeadLetterQueue`), MessageBody }),
-  )
+  await queues.send(new SendMessageCommand({ QueueUrl: cloud.physicalId(`${path}/${queue}`), MessageBody }))
   return event.eventId
 }
 
@@ -132,6 +133,23 @@ describe.each([
     expect(status).toContain(`paused consumer ${name}`)
     expect(status).toContain(`consumer ${name} 1 waiting, 0 dead`)
     expect(await succeed('resume --yes')).toContain(`${name} is running`)
+  })
+})
+
+it.each([
+  ['Books', 'Depot'],
+  ['Mail', 'Shop'],
+])('recovers what the rule of %s could not deliver', async (name, stack) => {
+  await addDeadLetter(`${stack}/${name}`, 'UndeliveredQueue')
+  const { code, out, text } = await run('Rescuer', stack, `recover ${name} --yes --json`)
+  expect(code, text).toBe(0)
+  expect(JSON.parse(out)).toMatchObject({ sent: 1, kept: 0 })
+})
+
+it("sends a subscriber's team to the publisher's stack to recover", async () => {
+  expect(await run('Rescuer', 'Depot', 'recover Stock --yes')).toMatchObject({
+    code: 1,
+    error: expect.stringContaining("publisher's stack"),
   })
 })
 
