@@ -73,7 +73,7 @@ describe('with 100,000 dead letters in the bucket', () => {
 
   it("history downloads only its aggregate's letter", async () => {
     const { clients } = setUp(letters).source
-    const deployment = { clients, consumer: async () => consumer }
+    const deployment = { clients, outbox: { environment: {} }, consumer: async () => consumer }
     const route = {
       name: 'Mail',
       allPatterns: [],
