@@ -43,6 +43,8 @@ export async function setUpCliCloud(
   app.synth()
 
   const cloud = await startEnforcedCloud({ assembly: folder })
+  // A keeper runs as soon as it is deployed. Until its long poll has ended, it would hide a test's dead letters.
+  if (app.node.findAll().some(({ node }) => node.id === 'Keeper')) await cloud.clock.advance('5s')
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const queues = new SQSClient(cloud.clientConfig)
   const tableName = cloud.physicalId('Shop/Outbox/Table')

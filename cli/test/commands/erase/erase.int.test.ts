@@ -101,9 +101,6 @@ async function addCustomer(aggregateId: string, queued: number) {
 }
 
 beforeAll(async () => {
-  // Ends the long poll of the keeper's first run, which would hide the dead letters.
-  await cloud.quiet()
-  await cloud.clock.advance('5s')
   // SQS shows only ten messages of a FIFO group at a time.
   await addCustomer('42', 12)
   await addCustomer('420', 1)
