@@ -164,7 +164,13 @@ describe('after a rollback', () => {
     const { move, oldSource, stillDead } = setUp([versioned('a2')])
     await move('new', 'a1', 'a2', 'b1')
     // The released code reads `source`, but has today's types here.
-    const wanted = { aggregate: ORDER_A, source: 'shop', sources: ['shop'], patterns: [{ source: ['shop'] }] }
+    const wanted = {
+      aggregate: ORDER_A,
+      source: 'shop',
+      published: new Map(),
+      sources: ['shop'],
+      patterns: [{ source: ['shop'] }],
+    }
     const { ours } = released.whoseLetters((await oldSource.survey()).letters, wanted)
     const bodies = await removeAll(oldSource, ours, true)
     expect([bodies, stillDead()]).toEqual([[versioned('a1').Body, versioned('a2').Body], ['b1']])

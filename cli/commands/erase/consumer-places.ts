@@ -127,7 +127,12 @@ interface Chooser {
 }
 
 function chooser({ aggregate, outbox, notes }: Erasure, route: LettersRoute, consumer: Consumer): Chooser {
-  const wanted = { aggregate, patterns: route.unsourced, sources: parseSources(outbox.environment) }
+  const wanted = {
+    aggregate,
+    published: notes.published,
+    patterns: route.unsourced,
+    sources: parseSources(outbox.environment),
+  }
   const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
   const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
   const select = (letters: readonly Letter[]): Letter[] =>

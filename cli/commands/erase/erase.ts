@@ -2,7 +2,7 @@ import type { AggregateName } from '../arguments.js'
 import type { Feedback, Operation } from '../operation.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
-import { findUnlistedRoutes } from '../shared/deployment/unlisted-sources.js'
+import { withRowSources } from '../shared/deployment/row-sources.js'
 import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
@@ -26,7 +26,7 @@ export interface ErasePlan {
 }
 
 /**
- * Finds an aggregate's events, and erases them. It goes through the places in the order in which an event moves, so
+ * Finds an aggregate's events, and erases them. It erases the places in the order in which an event moves, so
  * one that moves on meanwhile is still found. It stores nothing, so a second run finishes the first. Only a table that
  * cannot be read is an error.
  */
@@ -38,25 +38,25 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
   const ofConsumers: Place[] = []
   return {
     select: async (feedback) => {
-      const deployment = createDeployment(erasure.clients, outbox)
+      // The table and the archive are searched first, because their events' sources lead to the consumers.
+      const table = tablePlace(erasure)
+      const findings = new Map<Place, Outcome>([[table, await table.find()]])
+      const archives = hasArchive(outbox)
+        ? [archivePlace(erasure, feedback), otherFoldersPlace(erasure, feedback)]
+        : []
+      for (const place of archives) findings.set(place, await orGap(erasure, place.find()))
+      const sources = [...notes.published.values()].map(({ source }) => source)
+      const deployment = withRowSources(createDeployment(clients, outbox), sources)
+
       const { letters, queues, routes, consumers } = await consumerPlaces(erasure, deployment, feedback)
       ofConsumers.push(...letters, ...queues)
-      const table = tablePlace(erasure)
-      const archives = hasArchive(outbox) ? [archivePlace, otherFoldersPlace] : []
-      const others = [
-        noticesPlace(erasure),
-        ...letters,
-        ...archives.map((place) => place(erasure, feedback)),
-        ...queues,
-        ...(await formerPlaces(erasure, deployment, routes, consumers)),
-      ]
-      places.push(table, ...others)
-      const found: Named<Finding>[] = [{ place: table.name, ...(await table.find()) }]
-      for (const place of others) {
-        const finding = await orGap(erasure, place.find())
+      places.push(table, noticesPlace(erasure), ...letters, ...archives, ...queues)
+      places.push(...(await formerPlaces(erasure, deployment, routes, consumers)))
+      const found: Named<Finding>[] = []
+      for (const place of places) {
+        const finding = findings.get(place) ?? (await orGap(erasure, place.find()))
         if (isWorthListing(place, finding)) found.push({ place: place.name, undelivered: [], ...finding })
       }
-      notes.notChecked.push(...(await findUnlistedRoutes(deployment, [...notes.published.values()], routes)))
       const isUnknown = found.every(({ events }) => events === 0)
       if (isUnknown) await notes.similar.searchTable(clients, outbox)
       const verdict = options.undelivered === true ? 'allowed' : 'refused'

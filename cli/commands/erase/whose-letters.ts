@@ -5,6 +5,8 @@ import { takesOnlySources } from '../shared/deployment/sources.js'
 
 interface Wanted {
   readonly aggregate: AggregateName
+  /** The aggregate's events in the table and the archive, by ID. These are ours, whatever their source. */
+  readonly published: ReadonlyMap<string, unknown>
   /** The outbox's sources. */
   readonly sources: readonly string[]
   /** The patterns of the rules that may put an event without its source into the consumer's queue. */
@@ -25,7 +27,10 @@ const MAX_NAMED_LETTERS = 5
  * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if such a rule is known, and none
  * matches a foreign source. `aggregateIdPath` is not used, because it may name another ID.
  */
-export function whoseLetters(letters: readonly Letter[], { aggregate, sources, patterns }: Wanted): Verdict {
+export function whoseLetters(
+  letters: readonly Letter[],
+  { aggregate, published, sources, patterns }: Wanted,
+): Verdict {
   const isCertain = patterns.length > 0 && patterns.every((pattern) => takesOnlySources(pattern, sources))
   const ours: Letter[] = []
   const doubtful: { readonly id: string; readonly why: string }[] = []
@@ -34,7 +39,8 @@ export function whoseLetters(letters: readonly Letter[], { aggregate, sources, p
     const id = letterId(letter.shown)
     if (writtenFor === undefined) doubtful.push({ id, why: 'it names no aggregate' })
     else if (!isSame(writtenFor, aggregate)) continue
-    else if (source === undefined ? isCertain : sources.includes(source)) ours.push(letter)
+    else if (published.has(id) || (source === undefined ? isCertain : sources.includes(source)))
+      ours.push(letter)
     else doubtful.push({ id, why: `its source is ${source ?? 'unknown'}` })
   }
   const doubts = [...groupBy(doubtful, ({ why }) => why)].map(([why, some]) => {

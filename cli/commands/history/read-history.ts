@@ -11,8 +11,8 @@ import { explainReadError } from '../shared/deployment/consumer.js'
 import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
+import { withRowSources } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { findUnlistedRoutes } from '../shared/deployment/unlisted-sources.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
@@ -53,7 +53,8 @@ export async function readHistory(
   const table = await eventsInTable(clients, outbox, options)
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
-  const deployment = createDeployment(clients, outbox)
+  const sources = [...table.events, ...archive.events].map(({ source }) => source)
+  const deployment = withRowSources(createDeployment(clients, outbox), sources)
   const hints: string[] = []
   const consumers = await readConsumers(deployment, options, gaps, hints)
   const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
@@ -70,8 +71,6 @@ export async function readHistory(
   if (found.length > options.limit)
     gaps.add(`There are older events than these ${options.limit}. Raise --limit.`)
   const events = found.slice(-options.limit)
-  for (const { place, why } of await findUnlistedRoutes(deployment, events, consumers))
-    hints.push(`Left out the ${place}, because ${why}.`)
   const restarts = new Set<FoundEvent | undefined>(restartsIn(found).firsts)
   const facts = { aggregate: options.aggregate, events, records, hasRestarted: restarts.size > 0, now }
   const answers = await mapConcurrently(

@@ -4,14 +4,14 @@
 // source, and the relay sends it. So if rows have a source that the construct does not list, the search for consumers
 // runs again as if it did. Each further consumer that wants such a row is a gap.
 
-import { ENVIRONMENT, parseSources } from '../../../lib/environment.js'
+import { parseSources } from '../../../lib/environment.js'
 import { inlineCommand } from '../printed-command.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
+import { withRowSources } from '../shared/deployment/row-sources.js'
 import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { explainUnlisted } from '../shared/deployment/unlisted-sources.js'
 import { shellWord } from '../text.js'
 import type { VerifyContext } from './options.js'
 
@@ -59,12 +59,8 @@ async function findUnlistedConsumers(
   const listed = parseSources(outbox.environment)
   const unlisted = [...typesBySource.keys()].filter((source) => !listed.includes(source)).sort()
   if (unlisted.length === 0) return []
-  const environment = {
-    ...outbox.environment,
-    [ENVIRONMENT.additionalSources]: JSON.stringify([...listed.slice(1), ...unlisted]),
-  }
   const { subscriptions, unread, findUnreadInApp } = await readSubscriptions(
-    { ...deployment, outbox: { ...outbox, environment } },
+    withRowSources(deployment, unlisted),
     { now: clock.now(), since, reach: { stateAt: since }, consumerStack: options.consumerStack },
   )
   const readable = subscriptions
@@ -89,5 +85,5 @@ async function findUnlistedConsumers(
 }
 
 function describeGap(name: string, sources: readonly string[]): string {
-  return `${name} was not checked, because ${explainUnlisted(sources)}`
+  return `${name} was not checked, because the outbox does not list the source of its events. Add ${sources.join(', ')} to \`additionalSources\``
 }

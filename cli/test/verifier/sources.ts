@@ -16,9 +16,13 @@ const CONSUMERS: readonly Deployed[] = [
   { name: 'Tracking', types: ['Changed'], sources: ['carrier'] },
 ]
 const BEFORE = { additionalSources: ['billing'] }
+const BAD = { isBad: true }
 
 const change = (source: string, aggregateId: string, data: Data = {}) =>
   orderEvent('Changed', source).create({ aggregateId, aggregateVersion: 1, data })
+const deadIn = (name: string) => ({
+  consumers: expect.arrayContaining([expect.objectContaining({ name, state: 'dead' })]),
+})
 
 export async function testSeveralSources(props: TransactionalOutboxProps): Promise<void> {
   const { cloud, assembly, publish, cli, must, verify, purge, repair, effects } = await setUp(
@@ -70,9 +74,18 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     expect(await runVerifier(cloud)).toMatchObject({ completed: false, unchecked: ['Stock'] })
   })
 
-  it.each([['history'], ['erase', '--dry-run']])('%s names that consumer too', async (...words) => {
-    const { out, error } = await cli([...words, 'Order/unlisted'])
-    expect(out + error).toMatch(/consumer Stock.*Add stock to/)
+  it("shows and erases that consumer's dead letter, because the aggregate's rows name the source", async () => {
+    await publish(change('stock', 'private', BAD))
+    await cloud.clock.advance('2m')
+    expect.soft(await readJson('history', 'Order/private')).toMatchObject({ events: [deadIn('Stock')] })
+
+    const refused = await cli(['erase', 'Order/private', '--yes'])
+    expect(refused.out + refused.error).toMatch(/consumer Stock +1 +1 dead letter/)
+    expect(refused.code).not.toBe(0)
+
+    await must('erase', 'Order/private', '--undelivered')
+    const letters = await cli(['list', '--consumer', 'Stock', '--consumer-stack', 'Team', '--status', 'dead'])
+    expect(letters.out).toContain('no dead letters')
   })
 
   it('finds and resends a lost event of each source, once the third is listed', async () => {
@@ -98,16 +111,12 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
   })
 
   it("shows and erases each source's dead letters, and leaves another service's", async () => {
-    const BAD = { isBad: true }
     await publish(change('billing', 'bad', BAD), change('stock', 'bad', BAD))
     await deliverForeign('bad', BAD)
     // A letter that lost its source on the way would not be erased.
     await must('redrive', '--consumer', 'Ledger', '--all')
     await cloud.clock.advance('2m')
     expect((await cli(['status'])).out).toContain('Stock')
-    const deadIn = (name: string) => ({
-      consumers: expect.arrayContaining([expect.objectContaining({ name, state: 'dead' })]),
-    })
     expect(await readJson('history', 'Order/bad')).toMatchObject({
       events: [deadIn('Ledger'), deadIn('Stock')],
       hints: [expect.stringContaining('Left out 1 dead letter of Ledger')],

@@ -11,6 +11,10 @@ const visit = (aggregateId: string, source: string) =>
   eventBridgeEvent(visited.create({ aggregateId, data: {} }), { source })
 const text = (StringValue: string) => ({ DataType: 'String', StringValue })
 
+const row = visited.create({ aggregateId: '7', data: {} })
+const withRow = eventBridgeEvent(row, { source: 'unlisted' })
+const published = new Map([[row.eventId, row]])
+
 /** Calls `whoseLetters` with one dead letter, which its consumer has labelled as `Patient/7`. */
 function classify(body: object, ...patterns: object[]) {
   const letter = letterOf(
@@ -22,7 +26,12 @@ function classify(body: object, ...patterns: object[]) {
     }),
   )
   const aggregate = { aggregateType: 'Patient', aggregateId: '7' }
-  const { ours, doubts } = whoseLetters([letter], { aggregate, sources: ['clinic', 'lab'], patterns })
+  const { ours, doubts } = whoseLetters([letter], {
+    aggregate,
+    published,
+    sources: ['clinic', 'lab'],
+    patterns,
+  })
   return { erased: ours.length, doubts }
 }
 
@@ -34,6 +43,12 @@ it("erases a letter only if its envelope has this outbox's source", () => {
   expect(classify(visit('7', 'clinic'), TWO)).toEqual(ERASED)
   expect(classify(visit('7', 'vet'), TWO)).toEqual(left('its source is vet'))
   expect(classify(visit('8', 'vet'), TWO)).toEqual({ erased: 0, doubts: [] })
+})
+
+it('erases a letter of an unlisted source only if the outbox has its event', () => {
+  expect(classify(withRow, TWO)).toEqual(ERASED)
+  expect(classify(withRow.detail, TWO)).toEqual(ERASED)
+  expect(classify(visit('7', 'unlisted'), TWO)).toEqual(left('its source is unlisted'))
 })
 
 it("erases a letter without an envelope only if the consumer gets no other source's events", () => {
