@@ -1,8 +1,8 @@
 // Records a consumer's redrive among the outbox's replays: who ran it, how many letters it sent, and until when.
 // A redrive needs only the consumer's queues, so a record that cannot be written gives a warning and stops nothing.
 
-import { uuidv7 } from 'uuidv7'
 import { errorName } from '../../../lib/errors.js'
+import { newRecord } from '../../replay/new-record.js'
 import {
   MAX_FAILED_NAMED,
   NO_PROGRESS,
@@ -48,16 +48,11 @@ export class RedriveRecorder {
     const { source, outbox, options } = this.#run
     const { clients, consumer, clock } = source
     this.#savedAt = clock.now()
-    const now = new Date(this.#savedAt).toISOString()
     try {
-      const record: ReplayRecord = {
-        id: uuidv7(),
-        outbox: outbox.name,
+      const record = newRecord({
+        outboxName: outbox.name,
         by: await clients.caller(),
-        startedAt: now,
-        updatedAt: now,
-        state: 'running',
-        run: uuidv7(),
+        now: this.#savedAt,
         plan: {
           from: 'rows',
           filters: REDRIVE_FILTER,
@@ -66,9 +61,7 @@ export class RedriveRecorder {
           rate: options.rate,
           skipMalformed: false,
         },
-        progress: NO_PROGRESS,
-        failedEvents: [],
-      }
+      })
       await this.#records.create(record)
       this.#record = record
     } catch (error) {

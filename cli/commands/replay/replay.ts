@@ -1,9 +1,9 @@
 import type { S3Client } from '@aws-sdk/client-s3'
-import { uuidv7 } from 'uuidv7'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import type { Clock } from '../../../lib/util/clock.js'
 import { matchesFilters } from '../../replay/filters.js'
-import { NO_PROGRESS, ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
+import { newRecord } from '../../replay/new-record.js'
+import { ReplayError, type ReplayPlan, type ReplayRecord } from '../../replay/replay-plan.js'
 import { assertResumable, REDRIVE_FILTER, RESEND_FILTER, ReplayRecords } from '../../replay/replay-records.js'
 import { type ReplaySource, tally } from '../../replay/source.js'
 import { CliError } from '../errors.js'
@@ -205,35 +205,6 @@ function notingTypes(source: ReplaySource, { filters }: ReplayPlan, types: Set<s
         yield item
       }
     },
-  }
-}
-
-interface NewRecordOptions {
-  readonly outboxName: string
-  readonly by: string
-  readonly plan: ReplayPlan
-  /** Milliseconds since the epoch. */
-  readonly now: number
-  /** The record of the run being resumed. */
-  readonly before?: ReplayRecord
-}
-
-/** Builds the record for a new or resumed run. */
-function newRecord({ outboxName, by, plan, now, before }: NewRecordOptions): ReplayRecord {
-  const time = new Date(now).toISOString()
-  return {
-    id: before?.id ?? uuidv7(),
-    outbox: outboxName,
-    by: before?.by ?? by,
-    ...(before === undefined ? {} : { resumedBy: by }),
-    startedAt: before?.startedAt ?? time,
-    updatedAt: time,
-    state: 'running',
-    run: uuidv7(),
-    plan,
-    progress: before?.progress ?? NO_PROGRESS,
-    ...(before?.isStarted === undefined ? {} : { isStarted: before.isStarted }),
-    failedEvents: before?.failedEvents ?? [],
   }
 }
 

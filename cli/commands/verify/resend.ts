@@ -1,10 +1,10 @@
 // Sends the missing events to the consumers that missed them. A resend stores no position: the next run finds what is left.
 
 import { SQSClient } from '@aws-sdk/client-sqs'
-import { uuidv7 } from 'uuidv7'
 import { PublishPace } from '../../../lib/delivery/publish-pace.js'
 import { keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { chunk } from '../../../lib/util/collections.js'
+import { newRecord } from '../../replay/new-record.js'
 import {
   type FailedEvent,
   MAX_FAILED_NAMED,
@@ -96,15 +96,10 @@ class Resend {
   async #begin({ since, until }: Pick<Verification, 'since' | 'until'>): Promise<ReplayRecord> {
     const { clients, outbox, clock } = this.#context
     const { consumer, subscription } = this.#missed
-    const now = new Date(clock.now()).toISOString()
-    const record: ReplayRecord = {
-      id: uuidv7(),
-      outbox: outbox.name,
+    const record = newRecord({
+      outboxName: outbox.name,
       by: await clients.caller(),
-      startedAt: now,
-      updatedAt: now,
-      state: 'running',
-      run: uuidv7(),
+      now: clock.now(),
       plan: {
         from: 'rows',
         filters: { since, until, ...RESEND_FILTER },
@@ -113,9 +108,7 @@ class Resend {
         rate: RATE,
         skipMalformed: false,
       },
-      progress: NO_PROGRESS,
-      failedEvents: [],
-    }
+    })
     await this.#records.create(record)
     this.#record = record
     return record
