@@ -10,11 +10,14 @@ import { CliError, errorLine } from '../errors.js'
 import { eventIdWords, inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
+import type { MatchedEvent } from '../shared/aws/pattern-match.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { heldIdsAt } from '../shared/consumers/held-events.js'
 import type { LostEvent } from '../shared/consumers/letter.js'
 import type { FailedDrop } from '../shared/consumers/report.js'
-import { once } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
+import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
 import { findArrival } from '../shared/outcomes/arrival.js'
@@ -31,14 +34,14 @@ export interface LostSelection {
 
 export class LostEvents {
   readonly #source: DeadLetters
-  readonly #outbox: OutboxResources
+  readonly #deployment: Deployment
   readonly #options: DropOptions
   /** Read only once, because that takes a scan in a table without a sort key. */
   readonly #records: () => Promise<Records>
 
   constructor(source: DeadLetters, outbox: OutboxResources, options: DropOptions) {
     this.#source = source
-    this.#outbox = outbox
+    this.#deployment = createDeployment(source.clients, outbox)
     this.#options = options
     this.#records = once(() => readOrScanRecords(source.clients, outbox))
   }
@@ -70,15 +73,11 @@ export class LostEvents {
 
   /** @throws CliError unless the event is lost, the SDK's error */
   async #read(eventId: string, aggregate: AggregateName): Promise<LostEvent> {
-    const { keys } = this.#outbox
+    const { clients, outbox } = this.#deployment
+    const { keys } = outbox
     const { aggregateType, aggregateId } = aggregate
     const key = rowKey({ ...aggregate, eventId }, keys)
-    const [row] = await getItems(
-      this.#source.clients,
-      this.#outbox,
-      [keyAttributes(key, keys)],
-      EVENT_ATTRIBUTES,
-    )
+    const [row] = await getItems(clients, outbox, [keyAttributes(key, keys)], EVENT_ATTRIBUTES)
     if (row === undefined)
       throw new CliError(
         `${aggregateType}/${aggregateId} has no row with this ID. Check --aggregate, and write a slash in its type as %2F`,
@@ -90,9 +89,10 @@ export class LostEvents {
       throw new CliError(
         `the outbox has not published it: see ${inlineCommand(`show ${eventIdWords(eventId)}`)}`,
       )
-    const { eventType: type, occurredAt, publishedAt = occurredAt } = item.event
+    const { source, eventType: type, occurredAt, publishedAt = occurredAt } = item.event
     const position = positionIn(metadataIn(detail))
     const event = { eventId, type, aggregateType, aggregateId, occurredAt }
+    await this.#assertSubscribed({ source, type, detail }, Date.parse(publishedAt))
     await this.#assertLost({
       ...event,
       position,
@@ -113,6 +113,20 @@ export class LostEvents {
       },
       position,
     }
+  }
+
+  async #assertSubscribed(event: MatchedEvent, publishedAt: number): Promise<void> {
+    const { consumer, clock } = this.#source
+    const { subscriptions, unread } = await readSubscriptions(this.#deployment, {
+      now: clock.now(),
+      since: publishedAt,
+      reach: { stateAt: publishedAt },
+      consumer: consumer.name,
+      consumerStack: this.#options.consumerStack,
+    })
+    if (unread[0] !== undefined) throw unread[0].error
+    if (subscriptions.every((one) => expectedDelivery(one, event, publishedAt).kind === 'unwanted'))
+      throw new CliError(`${consumer.name} is not subscribed to it. Check --consumer`)
   }
 
   async #assertLost(event: EventFacts & AggregateName): Promise<void> {

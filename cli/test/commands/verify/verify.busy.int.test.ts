@@ -157,6 +157,17 @@ it('drops nothing that is not shown to be missing', async () => {
   await expectRefusal('Audit', 'Order/kept', 'Audit may have handled it')
 })
 
+it('does not drop an event that the consumer is not subscribed to', async () => {
+  const event = order('Cancelled', 'unwanted', 1)
+  await publish(event)
+  const flags = ['--consumer', 'Shipping', '--aggregate', 'Order/unwanted', '--yes']
+  expect(await cli(['drop', event.eventId, ...flags], ON_CALL)).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('0 dropped'),
+    error: expect.stringContaining('Shipping is not subscribed to it. Check --consumer'),
+  })
+})
+
 it('does not take a dead letter that is out of sight for a missing event', async () => {
   const event = order('Placed', 'hidden', 1, { isBad: true })
   await publish(event)
