@@ -8,8 +8,8 @@ import { queueName } from '../shared/deployment/consumer-queue.js'
 import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
 import type { Deployment, Scope } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
-import { findForeignConsumers, findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
-import type { ConsumerRoute } from '../shared/deployment/routes.js'
+import { findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
+import { type ConsumerRoute, listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
 import type { Recovered, RecoverPlan, RecoverRun } from './recover.js'
@@ -70,22 +70,37 @@ async function findRuleRoute(
   { options }: Request,
   consumer: Consumer,
 ): Promise<ConsumerRoute | undefined> {
-  const fillsQueue = ({ queueArn }: ConsumerRoute): boolean =>
-    queueName(queueArn) === queueName(consumer.queueUrl)
-  const own =
-    scope.outbox === undefined ? undefined : (await findConsumers(scope, options)).routes.find(fillsQueue)
+  const routes = scope.outbox === undefined ? [] : (await findConsumers(scope, options)).routes
+  const own = routes.find(({ queueArn }) => isQueueOf(consumer, queueArn))
   const stack = consumer.foreignStack ?? options.consumerStack
-  if (own !== undefined || stack === undefined) return own
+  return own !== undefined || stack === undefined ? own : findRuleInStack(scope, stack, consumer)
+}
+
+async function findRuleInStack(
+  scope: Scope,
+  stack: string,
+  consumer: Consumer,
+): Promise<ConsumerRoute | undefined> {
   const { routes } = await findConsumersInStack(scope, stack)
-  return routes.find((route) => fillsQueue(route) && route.listed.rule !== undefined)
+  return routes.find(({ queueArn, listed }) => isQueueOf(consumer, queueArn) && listed.rule !== undefined)
+}
+
+function isQueueOf({ queueUrl }: Consumer, arn: string): boolean {
+  return queueName(arn) === queueName(queueUrl)
 }
 
 /** Whether this names a consumer that hears another service through a rule. False if that cannot be read. */
 export async function hasForeignRule(deployment: Deployment, { name, options }: Request): Promise<boolean> {
-  const own = await findConsumers(deployment, options).catch(() => undefined)
-  if (own === undefined || [...own.routes, ...own.unread].some((one) => one.name === name)) return false
-  const { routes } = await findForeignConsumers(deployment, own, options)
-  return routes.some((route) => route.name === name && route.listed.rule !== undefined)
+  try {
+    const consumer = await findOwnOrForeign(deployment, name, options)
+    const stack = consumer.foreignStack ?? options.consumerStack
+    const subscribers = await listBusSubscribers(deployment)
+    if (stack === undefined || subscribers.some(({ targetArn }) => isQueueOf(consumer, targetArn)))
+      return false
+    return (await findRuleInStack(deployment, stack, consumer)) !== undefined
+  } catch {
+    return false
+  }
 }
 
 async function searchFormerInboxes(
