@@ -13,15 +13,23 @@ import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
+import {
+  findUnlistedConsumers,
+  listUnlistedSources,
+  withRowSources,
+} from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { plural } from '../text.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
+import { unlistedPlace } from './unlisted-place.js'
 import { whoseLetters } from './whose-letters.js'
 
 interface ConsumerPlaces {
   readonly letters: readonly Place[]
+  /** The dead letters of the consumers that only an event's unlisted source leads to. */
+  readonly unlisted: readonly Place[]
   readonly queues: readonly Place[]
   readonly routes: readonly FullRoute[]
   /** Those that could be read. */
@@ -34,6 +42,51 @@ export async function consumerPlaces(
   deployment: Deployment,
   feedback: Feedback,
 ): Promise<ConsumerPlaces> {
+  const sources = listUnlistedSources(deployment, [...erasure.notes.published.values()])
+  let found: Routes
+  try {
+    found = await findRoutes(erasure, deployment, sources)
+  } catch (error) {
+    const letters = [unreadPlace('consumers', whyFailed(error, erasure))]
+    return { letters, unlisted: [], queues: [], routes: [], consumers: [] }
+  }
+  const listed = await createPlaces(erasure, deployment, found.listed, feedback)
+  const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
+  return {
+    ...listed,
+    routes: found.listed.routes,
+    unlisted: unlisted.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
+    queues: [...listed.queues, ...unlisted.queues],
+  }
+}
+
+type Routes = Readonly<Record<'listed' | 'unlisted', FoundConsumers<FullRoute>>>
+
+async function findRoutes(
+  erasure: Erasure,
+  deployment: Deployment,
+  sources: readonly string[],
+): Promise<Routes> {
+  const { options, notes } = erasure
+  const known = await findProvenConsumers(deployment, options)
+  for (const failure of known.unsearched)
+    notes.notChecked.push(explainUnsearched(failure, options, 'consumer.grantErase'))
+  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, options)
+  await noteOtherTargets(erasure, withRowSources(deployment, sources), [...known.routes, ...unlisted.routes])
+  const read = (route: ConsumerRoute): Promise<FullRoute> => withOtherRules(deployment, route)
+  const readAll = async ({ routes, unread }: FoundConsumers): Promise<FoundConsumers<FullRoute>> => ({
+    routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
+    unread,
+  })
+  return { listed: await readAll(known), unlisted: await readAll(unlisted) }
+}
+
+async function createPlaces(
+  erasure: Erasure,
+  deployment: Deployment,
+  { routes, unread }: FoundConsumers<FullRoute>,
+  feedback: Feedback,
+): Promise<Pick<ConsumerPlaces, 'letters' | 'queues' | 'consumers'>> {
   const now = erasure.clock.now()
   // Without them, an event that a position has passed is reported as not checked.
   const deployed = once(() => readSubscriptions(deployment, { now, since: now }).catch(() => undefined))
@@ -42,10 +95,6 @@ export async function consumerPlaces(
   const consumers: Consumer[] = []
   const addUnread = (name: string, error: unknown): void =>
     void letters.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
-  const { routes, unread } = await fullRoutes(erasure, deployment).catch((error: unknown) => {
-    letters.push(unreadPlace('consumers', whyFailed(error, erasure)))
-    return { routes: [], unread: [] }
-  })
   for (const route of routes)
     try {
       const consumer = await deployment.consumer(route)
@@ -58,16 +107,7 @@ export async function consumerPlaces(
       addUnread(route.name, error)
     }
   for (const { name, error } of unread) addUnread(name, error)
-  return { letters, queues, routes, consumers }
-}
-
-async function fullRoutes(erasure: Erasure, deployment: Deployment): Promise<FoundConsumers<FullRoute>> {
-  const { routes, unread, unsearched } = await findProvenConsumers(deployment, erasure.options)
-  for (const failure of unsearched)
-    erasure.notes.notChecked.push(explainUnsearched(failure, erasure.options, 'consumer.grantErase'))
-  await noteOtherTargets(erasure, deployment, routes)
-  const read = (route: ConsumerRoute): Promise<FullRoute> => withOtherRules(deployment, route)
-  return { routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }), unread }
+  return { letters, queues, consumers }
 }
 
 /** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */

@@ -2,14 +2,13 @@ import type { AggregateName } from '../arguments.js'
 import type { Feedback, Operation } from '../operation.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
-import { withRowSources } from '../shared/deployment/row-sources.js'
 import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
 import { type NotChecked, Notes, type OtherCopy } from './notes.js'
 import { otherCopies } from './other-copies.js'
 import { noticesPlace, tablePlace } from './outbox-places.js'
-import { type Erasure, type Finding, type Outcome, type Place, whyFailed } from './place.js'
+import { type Erasure, type Finding, type Outcome, orGap, type Place } from './place.js'
 
 export type Named<Result> = Result & { readonly place: string }
 
@@ -45,12 +44,15 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         ? [archivePlace(erasure, feedback), otherFoldersPlace(erasure, feedback)]
         : []
       for (const place of archives) findings.set(place, await orGap(erasure, place.find()))
-      const sources = [...notes.published.values()].map(({ source }) => source)
-      const deployment = withRowSources(createDeployment(clients, outbox), sources)
 
-      const { letters, queues, routes, consumers } = await consumerPlaces(erasure, deployment, feedback)
-      ofConsumers.push(...letters, ...queues)
-      places.push(table, noticesPlace(erasure), ...letters, ...archives, ...queues)
+      const deployment = createDeployment(clients, outbox)
+      const { letters, unlisted, queues, routes, consumers } = await consumerPlaces(
+        erasure,
+        deployment,
+        feedback,
+      )
+      ofConsumers.push(...letters, ...unlisted, ...queues)
+      places.push(...unlisted, table, noticesPlace(erasure), ...letters, ...archives, ...queues)
       places.push(...(await formerPlaces(erasure, deployment, routes, consumers)))
       const found: Named<Finding>[] = []
       for (const place of places) {
@@ -80,11 +82,6 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
       for (const place of places) place.close?.()
     },
   }
-}
-
-/** A place that fails must not keep the others from being erased. */
-function orGap(erasure: Erasure, work: Promise<Outcome>): Promise<Outcome> {
-  return work.catch((error: unknown) => ({ events: 0, gaps: [whyFailed(error, erasure)] }))
 }
 
 function isWorthListing({ isOnlyChecked }: Place, { gaps }: Outcome): boolean {

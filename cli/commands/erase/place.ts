@@ -33,7 +33,7 @@ export interface Finding extends Outcome {
 export interface Place {
   readonly name: string
   /** Nothing is erased there, so the report lists it only if it has a gap. */
-  readonly isOnlyChecked?: true
+  readonly isOnlyChecked?: boolean
   /** Changes nothing. */
   readonly find: () => Promise<Finding>
   /** Follows `find`. Without `--undelivered`, it leaves what is not delivered, and reports that as a gap. */
@@ -48,4 +48,9 @@ export function whyFailed(
   owner: 'outbox' | 'consumer' = 'outbox',
 ): string {
   return explainReadError(error, options, `${owner}.grantErase`)
+}
+
+/** A place that fails must not keep the others from being erased. */
+export function orGap(erasure: Erasure, work: Promise<Outcome>): Promise<Outcome> {
+  return work.catch((error: unknown) => ({ events: 0, gaps: [whyFailed(error, erasure)] }))
 }

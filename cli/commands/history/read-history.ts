@@ -9,9 +9,17 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { explainReadError } from '../shared/deployment/consumer.js'
 import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
-import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
+import {
+  type ConsumerSearch,
+  explainUnsearched,
+  findProvenConsumers,
+} from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import { withRowSources } from '../shared/deployment/row-sources.js'
+import {
+  explainUnlisted,
+  findUnlistedConsumers,
+  listUnlistedSources,
+} from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
@@ -53,10 +61,10 @@ export async function readHistory(
   const table = await eventsInTable(clients, outbox, options)
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
-  const sources = [...table.events, ...archive.events].map(({ source }) => source)
-  const deployment = withRowSources(createDeployment(clients, outbox), sources)
+  const deployment = createDeployment(clients, outbox)
+  const sources = listUnlistedSources(deployment, [...table.events, ...archive.events])
   const hints: string[] = []
-  const consumers = await readConsumers(deployment, options, gaps, hints)
+  const consumers = await readConsumers(deployment, sources, options, gaps, hints)
   const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
     (error: unknown): undefined => {
       gaps.add(`Cannot read what was dropped: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
@@ -115,32 +123,50 @@ export async function readHistory(
   }
 }
 
-/** Adds what cannot be read to `gaps`, and where more consumers could be to `hints`. */
+/**
+ * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
+ *
+ * @param sources the events' unlisted sources. Their consumers may be another outbox's, so they cause no gap.
+ */
 async function readConsumers(
   deployment: Deployment,
+  sources: readonly string[],
   options: AggregateSearch,
   gaps: Set<string>,
   hints: string[],
 ): Promise<ConsumerEvidence[]> {
-  const { routes, unread, unsearched } = await findProvenConsumers(deployment, {}, 'brief').catch(
-    (error: unknown) => {
-      gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
-      return { routes: [], unread: [], unsearched: [] }
-    },
-  )
-  for (const { place, why } of unsearched.map((failure) => explainUnsearched(failure, options)))
+  const addSearchGap = (error: unknown): Pick<ConsumerSearch, 'routes' | 'unread' | 'unsearched'> => {
+    gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
+    return { routes: [], unread: [], unsearched: [] }
+  }
+  const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
+  for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
     hints.push(`Cannot look for ${place}: ${why}.`)
-  const consumers = [
+  const consumers = await readAllEvidence(deployment, known, options)
+  for (const { name, error, letterGaps } of consumers) {
+    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
+    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
+  }
+  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
+    addSearchGap,
+  )
+  for (const consumer of await readAllEvidence(deployment, unlisted, options))
+    if (consumer.error === undefined && consumer.letterGaps.length === 0) consumers.push(consumer)
+    else hints.push(`Left out the consumer ${consumer.name}, because ${explainUnlisted(sources)}.`)
+  return consumers
+}
+
+async function readAllEvidence(
+  deployment: Deployment,
+  { routes, unread }: Pick<ConsumerSearch, 'routes' | 'unread'>,
+  options: AggregateSearch,
+): Promise<ConsumerEvidence[]> {
+  return [
     ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
       concurrency: CONCURRENT_CONSUMERS,
     })),
     ...unread.map(({ name, error }) => unreadConsumer(name, explainReadError(error, options), [undefined])),
   ]
-  for (const { name, error, letterGaps } of consumers) {
-    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
-    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
-  }
-  return consumers
 }
 
 /**

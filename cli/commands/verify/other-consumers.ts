@@ -38,7 +38,7 @@ export async function findOtherConsumers(
 ): Promise<{ readonly foreign: string[]; readonly gaps: string[]; readonly uncheckedInApp: string[] }> {
   const { options } = context
   if (options.consumer !== undefined) return { foreign: [], gaps: [], uncheckedInApp: [] }
-  const unlisted = await findUnlistedConsumers(context, deployment, scope)
+  const unlisted = await findUnlistedGaps(context, deployment, scope)
   const search = await findConsumers(deployment, { consumerStack: options.consumerStack })
   const { routes, unread } = await findForeignConsumers(deployment, search, options)
   const reported = [...scope.covered.subscriptions, ...scope.covered.unread, ...unlisted].map(
@@ -51,7 +51,7 @@ export async function findOtherConsumers(
   }
 }
 
-async function findUnlistedConsumers(
+async function findUnlistedGaps(
   { outbox, options, clock }: VerifyContext,
   deployment: Deployment,
   { since, covered, typesBySource }: CheckedScope,

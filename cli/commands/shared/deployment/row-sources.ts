@@ -2,12 +2,45 @@
 // construct lists, so a command that has read rows adds theirs.
 
 import { ENVIRONMENT, parseSources } from '../../../../lib/environment.js'
+import type { StackOptions } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
+import { type ConsumerSearch, findProvenConsumers } from './find-consumers.js'
+import type { FoundConsumers } from './routes.js'
+import type { Reach } from './stack-history.js'
 
 /** The same deployment, as if its outbox also listed these sources. Both share what they have read. */
-export function withRowSources(deployment: Deployment, sources: readonly (string | undefined)[]): Deployment {
+export function withRowSources(deployment: Deployment, sources: readonly string[]): Deployment {
   const { outbox } = deployment
-  const [, ...additional] = new Set([...parseSources(outbox.environment), ...sources.filter(Boolean)])
+  const [, ...additional] = new Set([...parseSources(outbox.environment), ...sources])
   const environment = { ...outbox.environment, [ENVIRONMENT.additionalSources]: JSON.stringify(additional) }
   return { ...deployment, outbox: { ...outbox, environment } }
+}
+
+export function listUnlistedSources(
+  { outbox }: Deployment,
+  events: readonly { readonly source?: string }[],
+): string[] {
+  const listed = parseSources(outbox.environment)
+  return [...new Set(events.flatMap(({ source }) => source ?? []))].filter(
+    (source) => !listed.includes(source),
+  )
+}
+
+/** The further consumers that these unlisted sources lead to. @throws the SDK's error */
+export async function findUnlistedConsumers(
+  deployment: Deployment,
+  { sources, known }: { readonly sources: readonly string[]; readonly known: FoundConsumers },
+  options: StackOptions,
+  reach?: Reach['reach'],
+): Promise<Pick<ConsumerSearch, 'routes' | 'unread'>> {
+  if (sources.length === 0) return { routes: [], unread: [] }
+  const { routes, unread } = await findProvenConsumers(withRowSources(deployment, sources), options, reach)
+  return {
+    routes: routes.filter(({ queueArn }) => !known.routes.some((one) => one.queueArn === queueArn)),
+    unread: unread.filter(({ name }) => !known.unread.some((one) => one.name === name)),
+  }
+}
+
+export function explainUnlisted(sources: readonly string[]): string {
+  return `it takes no source that the outbox lists, and its dead letters could not all be read or identified. If it is this outbox's, add ${sources.join(', ')} to \`additionalSources\` and run the command again`
 }

@@ -1,0 +1,36 @@
+// The dead letters of a consumer that takes only sources which the outbox does not list. Another outbox may have those
+// sources now, so the consumer counts as ours only if it has a dead letter of one of the aggregate's events.
+
+import { explainUnlisted } from '../shared/deployment/row-sources.js'
+import { type Erasure, type Finding, orGap, type Place } from './place.js'
+
+const NOTHING: Finding = { events: 0, undelivered: [], gaps: [] }
+
+/** Erase it before the table and the archive, because only their events lead a second run to the consumer. */
+export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonly string[]): Place {
+  const { notes } = erasure
+  const { name } = letters
+  let isOurs = false
+  return {
+    ...letters,
+    get isOnlyChecked() {
+      return !isOurs
+    },
+    find: async () => {
+      const finding = { ...NOTHING, ...(await orGap(erasure, letters.find())) }
+      isOurs ||= finding.events > 0
+      if (isOurs) return finding
+      if (finding.gaps.length > 0 && !notes.notChecked.some(({ place }) => place === name))
+        notes.notChecked.push({ place: name, why: explainUnlisted(sources) })
+      return NOTHING
+    },
+    erase: async (feedback) => {
+      if (!isOurs) return NOTHING
+      const { events, gaps } = await orGap(erasure, letters.erase(feedback))
+      if (gaps.length === 0) return { events, gaps }
+      for (const { eventId, source = '' } of notes.published.values())
+        if (sources.includes(source)) notes.awaited.add(eventId)
+      return { events, gaps: [...gaps, `the events of ${sources.join(', ')} are kept for the next run`] }
+    },
+  }
+}

@@ -1,0 +1,103 @@
+// The outbox has rows of a source that it does not list. Another outbox has taken that source over, so its consumer can
+// have dead letters of both.
+
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { Stack } from 'aws-cdk-lib'
+import { defineConsumer, Outbox, type OutboxEvent } from 'serverless-outbox'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
+import { afterAll, expect, it } from 'vitest'
+import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { thingHappened } from '../../../../test/support/events.js'
+import { addFunction, signIn } from '../set-up.js'
+import { skipWaits } from '../skip-waits.js'
+import { useShortPolls } from './short-polls.js'
+
+const source = 'billing'
+
+useShortPolls()
+const { cloud } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
+  const billing = new Stack(shop.node.root, 'Billing')
+  const other = new TransactionalOutbox(billing, 'Outbox', {
+    source,
+    eventBus: outbox.eventBus,
+    monitoring: false,
+  })
+  other.addConsumer(defineConsumer('Books', { events: [thingHappened], effects: 'repeatable' }), {
+    handler: addFunction(billing, 'Handler'),
+  })
+  const eraser = addFunction(shop, 'Eraser')
+  outbox.grantErase(eraser)
+  outbox.grantOperate(eraser)
+})
+const sqs = new SQSClient(cloud.clientConfig)
+const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
+afterAll(() => {
+  for (const one of [sqs, client]) one.destroy()
+})
+
+const createEvent = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: 'x' } })
+
+async function publish(aggregateId: string): Promise<OutboxEvent> {
+  const event = createEvent(aggregateId)
+  const tableName = cloud.physicalId('Shop/Outbox/Table')
+  await new Outbox({ tableName, source, client, clock: cloud.clock }).transact((tx) => tx.publish(event))
+  await cloud.clock.advance('2s')
+  return event
+}
+
+async function addDeadLetter(event: OutboxEvent): Promise<void> {
+  const QueueUrl = cloud.physicalId('Billing/Outbox/Books/DeadLetterQueue')
+  await sqs.send(
+    new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(eventBridgeEvent(event, { source })) }),
+  )
+}
+
+async function run(words: string, role?: string) {
+  await signIn(cloud, role)
+  skipWaits(() => cloud.clock.now())
+  const place = `--stack Shop --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
+  const { code, out, error } = await runCli(`${words} --json ${place}`.split(' '))
+  return { code, error, ...JSON.parse(out || '{}') }
+}
+
+const listDeadLetters = async () =>
+  JSON.stringify(await run('list --consumer Books --consumer-stack Billing --status dead'))
+const NOT_CHECKED = expect.arrayContaining([
+  { place: 'consumer Books', why: expect.stringContaining('add billing to `additionalSources`') },
+])
+
+it("neither shows nor erases the other outbox's dead letter of the same aggregate", async () => {
+  const [{ eventId }, theirs] = [await publish('same'), createEvent('same')]
+  await addDeadLetter(theirs)
+  expect.soft(await run('history Thing/same')).toMatchObject({ events: [{ eventId }] })
+  expect(await run('erase Thing/same --yes')).toMatchObject({ code: 0, notChecked: NOT_CHECKED })
+  expect(await listDeadLetters()).toContain(theirs.eventId)
+})
+
+it('needs no grant for that consumer, and says that it was not checked', async () => {
+  await publish('denied')
+  expect.soft(await run('history Thing/denied', 'Shop/Eraser')).toMatchObject({
+    complete: true,
+    hints: expect.arrayContaining([expect.stringContaining('Books')]),
+  })
+  expect(await run('erase Thing/denied --yes', 'Shop/Eraser')).toMatchObject({
+    code: 0,
+    notChecked: NOT_CHECKED,
+  })
+})
+
+it('keeps a row until its dead letter is erased, so that a second run finishes the first', async () => {
+  const event = await publish('twice')
+  await addDeadLetter(event)
+  for (const operation of ['DeleteMessage', 'DeleteMessageBatch'])
+    cloud.faults.inject({ service: 'sqs', operation, kind: 'error', code: 'AccessDenied' })
+  expect(await run('erase Thing/twice --yes --undelivered')).toMatchObject({ code: 1, complete: false })
+  cloud.faults.clear()
+  expect(await run('erase Thing/twice --yes --undelivered')).toMatchObject({ code: 0, nothingFound: false })
+  expect(await listDeadLetters()).not.toContain(event.eventId)
+  expect(await run('history Thing/twice')).toMatchObject({ events: [] })
+})
