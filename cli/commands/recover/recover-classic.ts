@@ -8,7 +8,7 @@ import { queueName } from '../shared/deployment/consumer-queue.js'
 import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
 import type { Deployment, Scope } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
-import { findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
+import { findForeignConsumers, findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
 import { type ConsumerRoute, listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
@@ -92,12 +92,19 @@ function isQueueOf({ queueUrl }: Consumer, arn: string): boolean {
 /** Whether this names a consumer that hears another service through a rule. False if that cannot be read. */
 export async function hasForeignRule(deployment: Deployment, { name, options }: Request): Promise<boolean> {
   try {
-    const consumer = await findOwnOrForeign(deployment, name, options)
-    const stack = consumer.foreignStack ?? options.consumerStack
-    const subscribers = await listBusSubscribers(deployment)
-    if (stack === undefined || subscribers.some(({ targetArn }) => isQueueOf(consumer, targetArn)))
+    const own = await findConsumers(deployment, options)
+    const { consumerStack } = options
+    if (consumerStack === undefined && [...own.routes, ...own.unread].some((one) => one.name === name))
       return false
-    return (await findRuleInStack(deployment, stack, consumer)) !== undefined
+    const { routes } = await (consumerStack === undefined
+      ? findForeignConsumers(deployment, own, options)
+      : findConsumersInStack(deployment, consumerStack))
+    const subscribers = await listBusSubscribers(deployment)
+    const named = routes.filter((route) => route.name === name)
+    const hasSubscriber = named.some(({ queueArn }) =>
+      subscribers.some(({ targetArn }) => targetArn === queueArn),
+    )
+    return !hasSubscriber && named.some(({ listed }) => listed.rule !== undefined)
   } catch {
     return false
   }
