@@ -40,7 +40,7 @@ export function archivePlace(erasure: Erasure, { progress }: Feedback): Place {
         notes.published.set(String(line['eventId']), eventOfLine(line))
       else notes.similar.note(line)
     },
-    isLeft: (line) => notes.awaited.has(String(line['eventId'])),
+    isLeft: (line) => notes.mustStay(String(line['eventId'])),
   })
   const findingOf = (pass: ArchivePass): Finding => ({
     events: pass.eventIds.size,

@@ -23,13 +23,13 @@ import { plural } from '../text.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
-import { unlistedPlace } from './unlisted-place.js'
+import { keepEventsOf, unlistedPlace } from './unlisted-place.js'
 import { whoseLetters } from './whose-letters.js'
 
 interface ConsumerPlaces {
   readonly letters: readonly Place[]
-  /** The dead letters of the consumers that only an event's unlisted source leads to. */
-  readonly unlisted: readonly Place[]
+  /** The further consumers that an event's unlisted source leads to. */
+  readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'consumers'>
   readonly queues: readonly Place[]
   readonly routes: readonly FullRoute[]
   /** Those that could be read. */
@@ -47,15 +47,21 @@ export async function consumerPlaces(
   try {
     found = await findRoutes(erasure, deployment, sources)
   } catch (error) {
-    const letters = [unreadPlace('consumers', whyFailed(error, erasure))]
-    return { letters, unlisted: [], queues: [], routes: [], consumers: [] }
+    const letters = [unreadPlace('consumers', whyFailed(error, erasure), ...keepEventsOf(erasure, sources))]
+    return { letters, unlisted: { letters: [], consumers: [] }, queues: [], routes: [], consumers: [] }
   }
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
   const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
+  // A route that cannot be read may take only unlisted sources.
+  const kept = found.listed.unread.length > 0 ? keepEventsOf(erasure, sources) : []
   return {
-    ...listed,
+    letters: [...listed.letters, ...kept.map((gap) => unreadPlace('consumers', gap))],
+    consumers: listed.consumers,
     routes: found.listed.routes,
-    unlisted: unlisted.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
+    unlisted: {
+      letters: unlisted.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
+      consumers: unlisted.consumers,
+    },
     queues: [...listed.queues, ...unlisted.queues],
   }
 }
@@ -113,8 +119,8 @@ async function createPlaces(
 /** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */
 const UNKNOWN = 'unknown'
 
-function unreadPlace(name: string, why: string): Place {
-  const outcome = async () => ({ events: 0, undelivered: [UNKNOWN], gaps: [why] })
+function unreadPlace(name: string, ...gaps: string[]): Place {
+  const outcome = async () => ({ events: 0, undelivered: [UNKNOWN], gaps })
   return { name, find: outcome, erase: outcome }
 }
 

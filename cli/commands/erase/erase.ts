@@ -51,8 +51,8 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         deployment,
         feedback,
       )
-      ofConsumers.push(...letters, ...unlisted, ...queues)
-      places.push(...unlisted, table, noticesPlace(erasure), ...letters, ...archives, ...queues)
+      ofConsumers.push(...letters, ...unlisted.letters, ...queues)
+      places.push(...unlisted.letters, table, noticesPlace(erasure), ...letters, ...archives, ...queues)
       places.push(...(await formerPlaces(erasure, deployment, routes, consumers)))
       const found: Named<Finding>[] = []
       for (const place of places) {
@@ -66,7 +66,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         outbox: outbox.name,
         aggregate,
         found,
-        copies: await otherCopies(erasure, consumers),
+        copies: await otherCopies(erasure, [...consumers, ...unlisted.consumers]),
         notChecked: notes.notChecked,
         similar: isUnknown ? notes.similar.found : [],
         undelivered: found.some((one) => one.undelivered.length > 0) ? verdict : 'none',

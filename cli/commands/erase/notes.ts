@@ -30,6 +30,8 @@ export class Notes {
   deadReadAt?: number
   /** The IDs of events that a consumer has yet to finish. They are not erased, or the next run would not know of them. */
   readonly awaited: Set<string> = new Set()
+  /** The IDs of events whose source must lead the next run to a consumer. Their dead letters can still be erased. */
+  readonly kept: Set<string> = new Set()
   /** What the command could not check. Unlike a gap, this is no sign that anything is there. */
   readonly notChecked: NotChecked[] = []
   /** Places with copies that the command came across, and does not erase. */
@@ -38,5 +40,10 @@ export class Notes {
 
   constructor(aggregate: AggregateName) {
     this.similar = new SimilarNames(aggregate)
+  }
+
+  /** Whether an event must stay in the table and the archive. */
+  mustStay(eventId: string): boolean {
+    return this.awaited.has(eventId) || this.kept.has(eventId)
   }
 }

@@ -63,7 +63,7 @@ export function tablePlace(erasure: Erasure): Place {
       for (const { eventId, status } of shown) {
         if (isInterrupted()) break
         if (status !== 'published' && options.undelivered !== true) continue
-        if (notes.awaited.has(eventId)) continue
+        if (notes.mustStay(eventId)) continue
         if (await deleteUnlessCopied(erasure, eventId, status === 'published')) events += 1
         else refused.set(eventId, status)
       }

@@ -1,7 +1,7 @@
 // The dead letters of a consumer that takes only sources which the outbox does not list. Another outbox may have those
 // sources now, so the consumer counts as ours only if it has a dead letter of one of the aggregate's events.
 
-import { explainUnlisted } from '../shared/deployment/row-sources.js'
+import { UNLISTED_REASON } from '../shared/deployment/row-sources.js'
 import { type Erasure, type Finding, orGap, type Place } from './place.js'
 
 const NOTHING: Finding = { events: 0, undelivered: [], gaps: [] }
@@ -21,16 +21,22 @@ export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonl
       isOurs ||= finding.events > 0
       if (isOurs) return finding
       if (finding.gaps.length > 0 && !notes.notChecked.some(({ place }) => place === name))
-        notes.notChecked.push({ place: name, why: explainUnlisted(sources) })
+        notes.notChecked.push({ place: name, why: UNLISTED_REASON })
       return NOTHING
     },
     erase: async (feedback) => {
       if (!isOurs) return NOTHING
       const { events, gaps } = await orGap(erasure, letters.erase(feedback))
-      if (gaps.length === 0) return { events, gaps }
-      for (const { eventId, source = '' } of notes.published.values())
-        if (sources.includes(source)) notes.awaited.add(eventId)
-      return { events, gaps: [...gaps, `the events of ${sources.join(', ')} are kept for the next run`] }
+      return { events, gaps: gaps.length === 0 ? [] : [...gaps, ...keepEventsOf(erasure, sources)] }
     },
   }
+}
+
+/** Leaves these sources' rows and archive lines to the next run, and returns the gap that says so. */
+export function keepEventsOf({ notes }: Erasure, sources: readonly string[]): string[] {
+  for (const { eventId, source = '' } of notes.published.values())
+    if (sources.includes(source)) notes.kept.add(eventId)
+  return sources.map(
+    (source) => `the events of ${source} are kept, because the next run needs them to find their consumers`,
+  )
 }

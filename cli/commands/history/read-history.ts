@@ -16,9 +16,9 @@ import {
 } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import {
-  explainUnlisted,
   findUnlistedConsumers,
   listUnlistedSources,
+  UNLISTED_REASON,
 } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
@@ -150,9 +150,12 @@ async function readConsumers(
   const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
     addSearchGap,
   )
-  for (const consumer of await readAllEvidence(deployment, unlisted, options))
-    if (consumer.error === undefined && consumer.letterGaps.length === 0) consumers.push(consumer)
-    else hints.push(`Left out the consumer ${consumer.name}, because ${explainUnlisted(sources)}.`)
+  for (const consumer of await readAllEvidence(deployment, unlisted, options)) {
+    const { name, error, letterGaps } = consumer
+    if (error === undefined) consumers.push(consumer)
+    if (error !== undefined || letterGaps.length > 0)
+      hints.push(`The consumer ${name} was not fully checked, because ${UNLISTED_REASON}.`)
+  }
   return consumers
 }
 

@@ -2,6 +2,7 @@
 
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { jsonResponse } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, expect, it } from 'vitest'
 import { type Data, orderEvent } from '../commands/verify/definitions.js'
@@ -82,6 +83,14 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     const refused = await cli(['erase', 'Order/private', '--yes'])
     expect(refused.out + refused.error).toMatch(/consumer Stock +1 +1 dead letter/)
     expect(refused.code).not.toBe(0)
+
+    // A run that cannot read the consumer's route must leave the row, or the next one would not find the consumer.
+    const operation = props.customEventBus ? 'DescribeSubscriber' : 'ListRules'
+    const stop = cloud.intercept(async (call, next) =>
+      call.operation === operation ? jsonResponse({ __type: 'AccessDeniedException' }, 400) : next(),
+    )
+    const denied = await cli(['erase', 'Order/private', '--undelivered', '--yes']).finally(stop)
+    expect(denied).toMatchObject({ code: 1, out: expect.stringContaining('the events of stock are kept') })
 
     await must('erase', 'Order/private', '--undelivered')
     const letters = await cli(['list', '--consumer', 'Stock', '--consumer-stack', 'Team', '--status', 'dead'])

@@ -41,6 +41,7 @@ export async function findUnlistedConsumers(
   }
 }
 
-export function explainUnlisted(sources: readonly string[]): string {
-  return `it takes no source that the outbox lists, and its dead letters could not all be read or identified. If it is this outbox's, add ${sources.join(', ')} to \`additionalSources\` and run the command again`
-}
+/** The condition matters: `erase` takes every dead letter of a listed source for this outbox's. */
+export const UNLISTED_REASON: string =
+  'it takes no source that the outbox lists, and its dead letters could not all be read or identified. ' +
+  'Only if nobody else sends under its source, add that to `additionalSources` and run the command again'

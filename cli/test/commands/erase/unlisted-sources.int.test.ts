@@ -67,7 +67,7 @@ async function run(words: string, role?: string) {
 const listDeadLetters = async () =>
   JSON.stringify(await run('list --consumer Books --consumer-stack Billing --status dead'))
 const NOT_CHECKED = expect.arrayContaining([
-  { place: 'consumer Books', why: expect.stringContaining('add billing to `additionalSources`') },
+  { place: 'consumer Books', why: expect.stringContaining('Only if nobody else sends under its source') },
 ])
 
 it("neither shows nor erases the other outbox's dead letter of the same aggregate", async () => {
@@ -100,4 +100,20 @@ it('keeps a row until its dead letter is erased, so that a second run finishes t
   expect(await run('erase Thing/twice --yes --undelivered')).toMatchObject({ code: 0, nothingFound: false })
   expect(await listDeadLetters()).not.toContain(event.eventId)
   expect(await run('history Thing/twice')).toMatchObject({ events: [] })
+})
+
+it("keeps a row while the consumers cannot be listed, and then names the consumer's other copies", async () => {
+  const event = await publish('unread')
+  await addDeadLetter(event)
+  cloud.faults.inject({
+    service: 'events',
+    operation: 'ListRules',
+    kind: 'error',
+    code: 'AccessDeniedException',
+  })
+  expect(await run('erase Thing/unread --yes --undelivered')).toMatchObject({ code: 1, complete: false })
+  cloud.faults.clear()
+  const { code, otherCopies } = await run('erase Thing/unread --yes --undelivered')
+  expect([code, JSON.stringify(otherCopies)]).toEqual([0, expect.stringContaining('Books')])
+  expect(await listDeadLetters()).not.toContain(event.eventId)
 })
