@@ -83,4 +83,13 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/security.md#the-on-call-role',
     'docs/verify.md',
   ],
+  '0.6.0': [
+    'docs/consumers.md#publish-from-a-handler',
+    'docs/nightly-check.md',
+    'docs/nightly-check.md#permissions',
+    'docs/operations.md#events-missing',
+    'docs/operations.md#verify-failing',
+    'docs/recipes/bulk-import.md',
+    'docs/sources.md#start-a-workflow',
+  ],
 }
