@@ -35,7 +35,7 @@ interface RecoveryOptions extends Omit<ReplayCallOptions, 'onTry' | 'skipDenied'
 }
 
 const NO_RECORD =
-  "The message names no event of this outbox. If it is a whole event from a classic rule, move it to the consumer's queue. If it names another service's event, only its publisher can send that again"
+  "The message names no event of this outbox. If it is a whole event from a classic rule, move it to the consumer's queue"
 
 type FoundEvent = ReplayedEvent & UndeliveredEvent
 
