@@ -30,7 +30,7 @@ export class Notes {
   deadReadAt?: number
   /** The IDs of events that a consumer has yet to finish. They are not erased, or the next run would not know of them. */
   readonly awaited: Set<string> = new Set()
-  /** The IDs of events whose source must lead the next run to a consumer. Their dead letters can still be erased. */
+  /** The IDs of events that the next run needs to find an unlisted source's consumers. Their dead letters are erased. */
   readonly kept: Set<string> = new Set()
   /** What the command could not check. Unlike a gap, this is no sign that anything is there. */
   readonly notChecked: NotChecked[] = []
@@ -40,6 +40,12 @@ export class Notes {
 
   constructor(aggregate: AggregateName) {
     this.similar = new SimilarNames(aggregate)
+  }
+
+  /** A place can be searched twice, so this ignores a repeat. */
+  addNotChecked(place: string, why: string): void {
+    if (!this.notChecked.some((one) => one.place === place && one.why === why))
+      this.notChecked.push({ place, why })
   }
 
   /** Whether an event must stay in the table and the archive. */

@@ -29,6 +29,8 @@ export interface Finding extends Outcome {
   readonly undelivered: readonly string[]
 }
 
+export const NOTHING: Finding = { events: 0, undelivered: [], gaps: [] }
+
 /** A place from which events can be erased. */
 export interface Place {
   readonly name: string

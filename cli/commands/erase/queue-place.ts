@@ -15,9 +15,8 @@ import type { OutcomeKind } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
 import type { PublishedEvent } from './notes.js'
-import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
+import { type Erasure, type Finding, NOTHING, type Place, whyFailed } from './place.js'
 
-const NOTHING: Finding = { events: 0, undelivered: [], gaps: [] }
 const DAY = 86_400_000
 const POLL_INTERVAL = 5_000
 const MAX_RETENTION_SECONDS = 14 * 86_400
@@ -36,8 +35,7 @@ export function queuePlace(
   const { notes } = erasure
   const name = `queue of ${consumer.name}`
   const notChecked = (why: string): Finding => {
-    if (!notes.notChecked.some((one) => one.place === name && one.why === why))
-      notes.notChecked.push({ place: name, why })
+    notes.addNotChecked(name, why)
     return NOTHING
   }
   const wasDead = new Set<string | null>()

@@ -2,11 +2,9 @@
 // sources now, so the consumer counts as ours only if it has a dead letter of one of the aggregate's events.
 
 import { UNLISTED_REASON } from '../shared/deployment/row-sources.js'
-import { type Erasure, type Finding, orGap, type Place } from './place.js'
+import { type Erasure, NOTHING, orGap, type Place } from './place.js'
 
-const NOTHING: Finding = { events: 0, undelivered: [], gaps: [] }
-
-/** Erase it before the table and the archive, because only their events lead a second run to the consumer. */
+/** Erase this place before the table and the archive, because a second run needs their events to find the consumer. */
 export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonly string[]): Place {
   const { notes } = erasure
   const { name } = letters
@@ -20,8 +18,7 @@ export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonl
       const finding = { ...NOTHING, ...(await orGap(erasure, letters.find())) }
       isOurs ||= finding.events > 0
       if (isOurs) return finding
-      if (finding.gaps.length > 0 && !notes.notChecked.some(({ place }) => place === name))
-        notes.notChecked.push({ place: name, why: UNLISTED_REASON })
+      if (finding.gaps.length > 0) notes.addNotChecked(name, UNLISTED_REASON)
       return NOTHING
     },
     erase: async (feedback) => {

@@ -4,11 +4,12 @@ import type { Feedback, Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import { queueName } from '../shared/deployment/consumer-queue.js'
+import { isSameQueue } from '../shared/deployment/consumer-queue.js'
 import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
 import type { Deployment, Scope } from '../shared/deployment/deployment.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers, findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
+import { hasQueue } from '../shared/deployment/listeners.js'
 import { type ConsumerRoute, listBusSubscribers } from '../shared/deployment/routes.js'
 import { type FindRepeats, repeatsFor } from '../shared/outcomes/repeats.js'
 import { moveFromQueue } from './move-letters.js'
@@ -70,23 +71,13 @@ async function findRuleRoute(
   { options }: Request,
   consumer: Consumer,
 ): Promise<ConsumerRoute | undefined> {
-  const routes = scope.outbox === undefined ? [] : (await findConsumers(scope, options)).routes
-  const own = routes.find(({ queueArn }) => isQueueOf(consumer, queueArn))
+  const fillsQueue = ({ queueArn }: ConsumerRoute): boolean => isSameQueue(queueArn, consumer.queueUrl)
+  const own =
+    scope.outbox === undefined ? undefined : (await findConsumers(scope, options)).routes.find(fillsQueue)
   const stack = consumer.foreignStack ?? options.consumerStack
-  return own !== undefined || stack === undefined ? own : findRuleInStack(scope, stack, consumer)
-}
-
-async function findRuleInStack(
-  scope: Scope,
-  stack: string,
-  consumer: Consumer,
-): Promise<ConsumerRoute | undefined> {
+  if (own !== undefined || stack === undefined) return own
   const { routes } = await findConsumersInStack(scope, stack)
-  return routes.find(({ queueArn, listed }) => isQueueOf(consumer, queueArn) && listed.rule !== undefined)
-}
-
-function isQueueOf({ queueUrl }: Consumer, arn: string): boolean {
-  return queueName(arn) === queueName(queueUrl)
+  return routes.find((route) => fillsQueue(route) && route.listed.rule !== undefined)
 }
 
 /** Whether this names a consumer that hears another service through a rule. False if that cannot be read. */
@@ -101,9 +92,7 @@ export async function hasForeignRule(deployment: Deployment, { name, options }: 
       : findConsumersInStack(deployment, consumerStack))
     const subscribers = await listBusSubscribers(deployment)
     const named = routes.filter((route) => route.name === name)
-    const hasSubscriber = named.some(({ queueArn }) =>
-      subscribers.some(({ targetArn }) => targetArn === queueArn),
-    )
+    const hasSubscriber = subscribers.some(({ targetArn }) => hasQueue(named, targetArn))
     return !hasSubscriber && named.some(({ listed }) => listed.rule !== undefined)
   } catch {
     return false

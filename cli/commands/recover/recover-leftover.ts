@@ -7,7 +7,7 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { readConsumers } from '../shared/consumers/consumer-status.js'
 import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
-import { describeQueue, queueName } from '../shared/deployment/consumer-queue.js'
+import { describeQueue, isSameQueue, queueName } from '../shared/deployment/consumer-queue.js'
 import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { namedConsumer } from '../shared/deployment/find-consumers.js'
 import { type ConsumerRoute, findSubscribedRoutes } from '../shared/deployment/routes.js'
@@ -98,7 +98,7 @@ async function planOf(run: LeftoverRun, deployment: Deployment): Promise<Leftove
     return { leftover, rows, contents: { count: rows.keys.length } }
   }
   const contents = unused(leftover, await inspect(clients, outbox, leftover, clock.now()))
-  const route = found.routes.find(({ queueArn }) => queueName(queueArn) === queueName(consumer.queueUrl))
+  const route = found.routes.find(({ queueArn }) => isSameQueue(queueArn, consumer.queueUrl))
   const heir = found.routes.find(
     (one) => one.name === leftover.consumer && leftover.isGuess !== true && one.name !== consumer.name,
   )

@@ -11,7 +11,7 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import { type ConsumerQueue, queueName } from '../shared/deployment/consumer-queue.js'
+import { type ConsumerQueue, isSameQueue } from '../shared/deployment/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { namedQueue } from '../shared/deployment/find-consumers.js'
 import { listBusSubscribers } from '../shared/deployment/routes.js'
@@ -87,8 +87,8 @@ async function findSubscription(
   custom: string,
 ): Promise<FoundSubscription> {
   const { queue: consumer } = await namedQueue(deployment, name, options)
-  const subscriber = (await listBusSubscribers(deployment)).find(
-    ({ targetArn }) => queueName(targetArn) === queueName(consumer.queueUrl),
+  const subscriber = (await listBusSubscribers(deployment)).find(({ targetArn }) =>
+    isSameQueue(targetArn, consumer.queueUrl),
   )
   const arn = subscriber && (await deployment.subscriberDetails(subscriber)).undeliveredArn
   if (subscriber === undefined || arn === undefined)

@@ -15,7 +15,7 @@ import { CliError } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { getItems } from '../shared/aws/get-items.js'
 import { type Consumer, mayBypassInbox } from '../shared/deployment/consumer.js'
-import { queueName } from '../shared/deployment/consumer-queue.js'
+import { isSameQueue, queueName } from '../shared/deployment/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/expected-delivery.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
@@ -46,7 +46,7 @@ export async function readRecipient(
   const since = filters.since === undefined ? 0 : Date.parse(filters.since)
   const search = { now, since, consumer: name, consumerStack: stack || undefined }
   const { subscriptions, unread } = await readSubscriptions(deployment, search)
-  const subscription = subscriptions.find(({ queueArn }) => queueName(queueArn) === queueName(queueUrl))
+  const subscription = subscriptions.find(({ queueArn }) => isSameQueue(queueArn, queueUrl))
   if (subscription === undefined)
     throw (
       unread[0]?.error ??

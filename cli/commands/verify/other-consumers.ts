@@ -4,13 +4,12 @@
 // source, and the relay sends it. So if rows have a source that the construct does not list, the search for consumers
 // runs again as if it did. Each further consumer that wants such a row is a gap.
 
-import { parseSources } from '../../../lib/environment.js'
 import { inlineCommand } from '../printed-command.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
-import { withRowSources } from '../shared/deployment/row-sources.js'
+import { listUnlistedSources, withRowSources } from '../shared/deployment/row-sources.js'
 import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { shellWord } from '../text.js'
 import type { VerifyContext } from './options.js'
@@ -52,12 +51,14 @@ export async function findOtherConsumers(
 }
 
 async function findUnlistedGaps(
-  { outbox, options, clock }: VerifyContext,
+  { options, clock }: VerifyContext,
   deployment: Deployment,
   { since, covered, typesBySource }: CheckedScope,
 ): Promise<UnlistedConsumer[]> {
-  const listed = parseSources(outbox.environment)
-  const unlisted = [...typesBySource.keys()].filter((source) => !listed.includes(source)).sort()
+  const unlisted = listUnlistedSources(
+    deployment,
+    [...typesBySource.keys()].map((source) => ({ source })),
+  ).sort()
   if (unlisted.length === 0) return []
   const { subscriptions, unread, findUnreadInApp } = await readSubscriptions(
     withRowSources(deployment, unlisted),

@@ -29,3 +29,7 @@ export async function describeQueue({ sqs }: AwsClients, url: string): Promise<C
     maxMessageBytes: Number(Attributes['MaximumMessageSize'] ?? DEFAULT_MAX_MESSAGE_BYTES),
   }
 }
+
+export function isSameQueue(arnOrUrl: string, other: string): boolean {
+  return queueName(arnOrUrl) === queueName(other)
+}

@@ -9,7 +9,7 @@ import { shellWord } from '../../text.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueUrl } from '../aws/queues.js'
 import { type Consumer, explainReadError } from './consumer.js'
-import { type ConsumerQueue, describeQueue, queueName } from './consumer-queue.js'
+import { type ConsumerQueue, describeQueue, isSameQueue, queueName } from './consumer-queue.js'
 import {
   type ConsumerStacks,
   findConsumerStacks,
@@ -238,7 +238,7 @@ async function findQueueByRoute(
   queue?: string,
 ): Promise<string> {
   const isWanted = (one: ConsumerRoute): boolean =>
-    one.name === name && (queue === undefined || queueName(queue) === queueName(one.queueArn))
+    one.name === name && (queue === undefined || isSameQueue(queue, one.queueArn))
   const subscribed = await findSubscribedRoutes(deployment)
   const { routes, unread }: FoundConsumers = subscribed.routes.some(isWanted)
     ? subscribed

@@ -4,7 +4,7 @@
 import { systemClock } from '../../../../lib/util/clock.js'
 import type { ConsumerOptions } from '../../options.js'
 import type { Consumer } from './consumer.js'
-import { queueName } from './consumer-queue.js'
+import { isSameQueue } from './consumer-queue.js'
 import type { StackOptions } from './consumer-stacks.js'
 import {
   describeRoutes,
@@ -90,7 +90,7 @@ export async function findCustomBus(
   { queueUrl }: Consumer,
 ): Promise<string | undefined> {
   const { routes } = await findConsumersInStack(account, stack)
-  const listed = routes.find(({ queueArn }) => queueName(queueArn) === queueName(queueUrl))?.listed
+  const listed = routes.find(({ queueArn }) => isSameQueue(queueArn, queueUrl))?.listed
   return listed === undefined || listed.rule !== undefined
     ? undefined
     : (await readDeployedRoute(account, listed))?.bus

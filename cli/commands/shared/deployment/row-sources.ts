@@ -5,6 +5,7 @@ import { ENVIRONMENT, parseSources } from '../../../../lib/environment.js'
 import type { StackOptions } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
 import { type ConsumerSearch, findProvenConsumers } from './find-consumers.js'
+import { hasQueue } from './listeners.js'
 import type { FoundConsumers } from './routes.js'
 import type { Reach } from './stack-history.js'
 
@@ -36,12 +37,12 @@ export async function findUnlistedConsumers(
   if (sources.length === 0) return { routes: [], unread: [] }
   const { routes, unread } = await findProvenConsumers(withRowSources(deployment, sources), options, reach)
   return {
-    routes: routes.filter(({ queueArn }) => !known.routes.some((one) => one.queueArn === queueArn)),
+    routes: routes.filter(({ queueArn }) => !hasQueue(known.routes, queueArn)),
     unread: unread.filter(({ name }) => !known.unread.some((one) => one.name === name)),
   }
 }
 
-/** The condition matters: `erase` takes every dead letter of a listed source for this outbox's. */
+/** Listing another sender's source is unsafe, because `erase` would then delete that sender's dead letters too. */
 export const UNLISTED_REASON: string =
   'it takes no source that the outbox lists, and its dead letters could not all be read or identified. ' +
   'Only if nobody else sends under its source, add that to `additionalSources` and run the command again'

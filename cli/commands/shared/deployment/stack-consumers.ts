@@ -11,7 +11,7 @@ import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings } from '../aws/mappings.js'
 import type { StackContents } from '../aws/stack-contents.js'
-import { queueName } from './consumer-queue.js'
+import { isSameQueue, queueName } from './consumer-queue.js'
 import type { Scope } from './deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from './routes.js'
 import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
@@ -46,8 +46,7 @@ export async function findQueueInStack(
     )
   const arns = fn.mayLackMapping ? await listMappedQueues(scope.clients, fn) : fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
-  const [arn, another] =
-    wanted === undefined ? arns : arns.filter((each) => queueName(each) === queueName(wanted))
+  const [arn, another] = wanted === undefined ? arns : arns.filter((each) => isSameQueue(each, wanted))
   const queues = arns.map(queueName).join(', ')
   if (arns.length === 0)
     throw new CliError(

@@ -7,7 +7,7 @@ import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT, parseSources } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { Consumer } from '../deployment/consumer.js'
-import { queueName } from '../deployment/consumer-queue.js'
+import { isSameQueue } from '../deployment/consumer-queue.js'
 import { listDefaultNames } from '../deployment/sources.js'
 import { type Change, FUNCTION, type StackHistory } from '../deployment/stack-history.js'
 import type { Leftover } from './leftover.js'
@@ -66,9 +66,7 @@ const getInboxId = (state: FunctionState): string => `${getInbox(state)?.tableNa
 /** A keeper knows the dead-letter queue too, but has no consumer's name. */
 function usedDeadLetterQueue(state: FunctionState, deadLetterQueueUrl: string): boolean {
   const url = state.variables[ENVIRONMENT.consumerDeadLetterQueueUrl]
-  return (
-    getConsumerName(state) !== '' && url !== undefined && queueName(url) === queueName(deadLetterQueueUrl)
-  )
+  return getConsumerName(state) !== '' && url !== undefined && isSameQueue(url, deadLetterQueueUrl)
 }
 
 /** The former name that the user gave for a consumer whose function, name and queues have all changed. */

@@ -1,14 +1,12 @@
 // The outbox has rows of a source that it does not list. Another outbox has taken that source over, so its consumer can
 // have dead letters of both.
 
-import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
-import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
 import { defineConsumer, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
@@ -19,7 +17,7 @@ import { useShortPolls } from './short-polls.js'
 const source = 'billing'
 
 useShortPolls()
-const { cloud } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
+const { cloud, documents, queues, tableName } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const billing = new Stack(shop.node.root, 'Billing')
   const other = new TransactionalOutbox(billing, 'Outbox', {
     source,
@@ -33,25 +31,21 @@ const { cloud } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   outbox.grantErase(eraser)
   outbox.grantOperate(eraser)
 })
-const sqs = new SQSClient(cloud.clientConfig)
-const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
-afterAll(() => {
-  for (const one of [sqs, client]) one.destroy()
-})
 
 const createEvent = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: 'x' } })
 
 async function publish(aggregateId: string): Promise<OutboxEvent> {
   const event = createEvent(aggregateId)
-  const tableName = cloud.physicalId('Shop/Outbox/Table')
-  await new Outbox({ tableName, source, client, clock: cloud.clock }).transact((tx) => tx.publish(event))
+  await new Outbox({ tableName, source, client: documents, clock: cloud.clock }).transact((tx) =>
+    tx.publish(event),
+  )
   await cloud.clock.advance('2s')
   return event
 }
 
 async function addDeadLetter(event: OutboxEvent): Promise<void> {
   const QueueUrl = cloud.physicalId('Billing/Outbox/Books/DeadLetterQueue')
-  await sqs.send(
+  await queues.send(
     new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(eventBridgeEvent(event, { source })) }),
   )
 }

@@ -1,12 +1,12 @@
 // The outbox uses a custom bus, and the app's other consumers have rules on another service's classic bus.
 
-import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
@@ -17,7 +17,7 @@ import { skipWaits } from '../skip-waits.js'
 const define = (name: string) => defineConsumer(name, { events: [thingHappened], effects: 'repeatable' })
 
 useShortPolls()
-const { cloud } = await setUpCliCloud({ monitoring: false, customEventBus: true }, (shop, outbox) => {
+const { cloud, queues } = await setUpCliCloud({ monitoring: false, customEventBus: true }, (shop, outbox) => {
   const depot = new Stack(shop.node.root, 'Depot')
   const eventBus = new EventBus(shop, 'Bank')
   for (const [name, stack] of Object.entries({ Mail: shop, Audit: shop, Books: depot }))
@@ -28,8 +28,6 @@ const { cloud } = await setUpCliCloud({ monitoring: false, customEventBus: true 
     })
   outbox.addConsumer(define('Audit'), { handler: addFunction(depot, 'Namesake'), scope: depot })
 })
-const sqs = new SQSClient(cloud.clientConfig)
-afterAll(() => sqs.destroy())
 
 it.each([
   ['Mail', 'Shop/Mail'],
@@ -40,7 +38,7 @@ it.each([
     source: 'bank',
   })
   const QueueUrl = cloud.physicalId(`${path}/UndeliveredQueue`)
-  await sqs.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(event) }))
+  await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(event) }))
   await signIn(cloud)
   skipWaits(() => cloud.clock.now())
   const place = `--stack Shop --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
