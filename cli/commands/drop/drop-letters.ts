@@ -1,6 +1,5 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { Operation, Printer, Report } from '../operation.js'
-import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter, ListedEvent } from '../shared/consumers/letter.js'
@@ -12,6 +11,7 @@ import {
   type RemovedLetters,
 } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
 import { LostEvents } from './lost-events.js'
@@ -35,12 +35,12 @@ interface DroppedLetters extends RemovedLetters, Refusals {
  */
 export function dropLetters(
   source: DeadLetters,
-  outbox: OutboxResources,
+  deployment: Deployment,
   ids: readonly string[],
   options: DropOptions,
 ): Operation<ChosenDrops, DroppedLetters> {
   const { clients, consumer, clock } = source
-  const lostEvents = new LostEvents(source, outbox, options)
+  const lostEvents = new LostEvents(source, deployment, options)
   const search = { ids, filters: options, withNeighbours: consumer.hasHold }
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
   const planOf = (seen: Survey, chosen: readonly Letter[]): Plan => ({
@@ -54,7 +54,9 @@ export function dropLetters(
     const event = { messageId, eventId, eventType, aggregateType, aggregateId, reason }
     const droppedAt = new Date(clock.now()).toISOString()
     await clients.documents.send(
-      new PutCommand(putDropRecord(outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event })),
+      new PutCommand(
+        putDropRecord(deployment.outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event }),
+      ),
     )
   }
   return {

@@ -8,14 +8,13 @@ import { detailOf, EVENT_ATTRIBUTES, rowItem } from '../../replay/row-source.js'
 import type { AggregateName } from '../arguments.js'
 import { CliError, errorLine } from '../errors.js'
 import { eventIdWords, inlineCommand } from '../printed-command.js'
-import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
 import type { MatchedEvent } from '../shared/aws/pattern-match.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { heldIdsAt } from '../shared/consumers/held-events.js'
 import type { LostEvent } from '../shared/consumers/letter.js'
 import type { FailedDrop } from '../shared/consumers/report.js'
-import { createDeployment, type Deployment, once } from '../shared/deployment/deployment.js'
+import { type Deployment, once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
@@ -39,11 +38,11 @@ export class LostEvents {
   /** Read only once, because that takes a scan in a table without a sort key. */
   readonly #records: () => Promise<Records>
 
-  constructor(source: DeadLetters, outbox: OutboxResources, options: DropOptions) {
+  constructor(source: DeadLetters, deployment: Deployment, options: DropOptions) {
     this.#source = source
-    this.#deployment = createDeployment(source.clients, outbox)
+    this.#deployment = deployment
     this.#options = options
-    this.#records = once(() => readOrScanRecords(source.clients, outbox))
+    this.#records = once(() => readOrScanRecords(source.clients, deployment.outbox))
   }
 
   /**

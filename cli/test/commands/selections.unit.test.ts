@@ -2,6 +2,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import * as findOutbox from '../../commands/shared/aws/find-outbox.js'
 import * as withLetters from '../../commands/shared/consumers/with-letters.js'
+import { createDeployment } from '../../commands/shared/deployment/deployment.js'
 import * as findConsumers from '../../commands/shared/deployment/find-consumers.js'
 import * as selectRows from '../../commands/shared/rows/select-rows.js'
 import { dead, setUpDeadLetters } from './shared/consumers/set-up.js'
@@ -26,7 +27,7 @@ function setUp(): void {
     unread: [],
   } as never)
   vi.spyOn(withLetters, 'withLetters').mockImplementation((_name, _options, _terminal, work) =>
-    work(source, outbox),
+    work(source, createDeployment(source.clients, outbox)),
   )
   vi.spyOn(withLetters, 'withAnyLetters').mockImplementation((_name, _options, _terminal, work) =>
     work(source, outbox),

@@ -4,7 +4,12 @@ import type { ExitCode, Terminal } from '../../terminal.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import type { Consumer } from '../deployment/consumer.js'
-import { createConsumerScope, createDeployment, type Scope } from '../deployment/deployment.js'
+import {
+  createConsumerScope,
+  createDeployment,
+  type Deployment,
+  type Scope,
+} from '../deployment/deployment.js'
 import { namedConsumer } from '../deployment/find-consumers.js'
 import { findCustomBus, findOwnOrForeign } from '../deployment/foreign-consumers.js'
 import { withOutbox } from '../with-outbox.js'
@@ -15,12 +20,12 @@ export function withLetters(
   name: string,
   options: ConsumerOptions,
   terminal: Terminal,
-  work: (source: DeadLetters, outbox: OutboxResources) => Promise<ExitCode>,
+  work: (source: DeadLetters, deployment: Deployment) => Promise<ExitCode>,
 ): Promise<ExitCode> {
   const run = async (clients: AwsClients, outbox: OutboxResources): Promise<ExitCode> => {
     const deployment = createDeployment(clients, outbox)
     const consumer = await namedConsumer(deployment, name, options)
-    return useLetters(deployment, consumer, options, (source) => work(source, outbox))
+    return useLetters(deployment, consumer, options, (source) => work(source, deployment))
   }
   // The outbox's rows cannot tell how to split `--aggregate`, because they may have expired.
   return withOutbox({ ...options, aggregate: undefined }, terminal, run)

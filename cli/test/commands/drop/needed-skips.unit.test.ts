@@ -2,6 +2,7 @@ import { BatchGetCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { dropLetters, droppedPrinter } from '../../../commands/drop/drop-letters.js'
 import { UNATTENDED } from '../../../commands/operation.js'
+import { createDeployment } from '../../../commands/shared/deployment/deployment.js'
 import { setUpDeadLetters, versioned } from '../shared/consumers/set-up.js'
 
 const inbox = { tableName: 'inbox', keys: { partitionKey: 'pk' }, ttlAttribute: 'ttl', ttlSeconds: 60 }
@@ -16,7 +17,7 @@ async function drop(ids: string[], handled: number | Error, hasHold = true) {
     const [key] = RequestItems.inbox.Keys
     return { Responses: { inbox: [{ ...key, obVersion: handled, obIndex: 0, obCount: 1 }] } }
   })
-  const operation = dropLetters(source, outbox, ids, {})
+  const operation = dropLetters(source, createDeployment(source.clients, outbox), ids, {})
   const chosen = await operation.select(UNATTENDED)
   return droppedPrinter({}).result(await operation.apply(chosen, UNATTENDED), chosen)
 }

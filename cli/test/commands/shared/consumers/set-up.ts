@@ -20,6 +20,7 @@ import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { DeadLetters } from '../../../../commands/shared/consumers/dead-letters.js'
 import { lettersPrinter } from '../../../../commands/shared/consumers/report.js'
 import type { Consumer } from '../../../../commands/shared/deployment/consumer.js'
+import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 
 /** The event `a2` is the second of the group `a`. Later ones have earlier times, so only the sequence gives the order. */
 export function dead(eventId: string, { age = 0, MessageId = `m-${eventId}`, more = {} } = {}): Message {
@@ -184,7 +185,12 @@ export function setUpDeadLetters(
     const lines: string[] = []
     const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
     const flags = { all: true, dryRun } as const
-    const code = await runChange(dropLetters(source, outbox, [], flags), droppedPrinter({}), flags, terminal)
+    const code = await runChange(
+      dropLetters(source, createDeployment(source.clients, outbox), [], flags),
+      droppedPrinter({}),
+      flags,
+      terminal,
+    )
     return { code, out: lines.join('\n'), records: table.commandCalls(PutCommand).length }
   }
   const stillDead = () => [
