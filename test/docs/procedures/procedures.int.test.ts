@@ -71,13 +71,16 @@ async function write(remindAt?: number): Promise<void> {
 /** The logical IDs that the last deployment changed, in order. */
 let changed: string[] = []
 
+/** After each change that affects delivery, an order's events go as far as they can before the next change. */
 async function deploy(change: Partial<Version>): Promise<void> {
   version = { ...version, ...change }
   changed = []
   await cloud.deploy(synth(version), {
     onChange: async ({ logicalId, type }) => {
       changed.push(logicalId)
-      if (/::(Rule|Function|EventSourceMapping)$/.test(type)) await write()
+      if (!/::(Rule|QueuePolicy|Function|EventSourceMapping)$/.test(type)) return
+      await write()
+      await cloud.quiet()
     },
   })
 }
@@ -227,7 +230,9 @@ it('an event type is renamed while one of its events is scheduled', async () => 
 
 it("a consumer's queues are replaced", async () => {
   const others = version.others.map((one) => ({ ...one, fifo: true as const }))
-  expect(await follow(CHANGE, 'Replace or remove a consumer', { others })).toMatch(/Mail +0 waiting, 0 dead/)
+  expect(await follow(CHANGE, 'Replace or remove a consumer', { others })).toMatch(
+    /Mail +0 waiting, 0 dead, 0 undelivered/,
+  )
   await expectEachOnce()
 })
 
@@ -235,6 +240,18 @@ it("a consumer's `effects` change, and a replay repeats nothing", async () => {
   const others = version.others.map((one) => ({ ...one, effects: 'outside' as const }))
   await follow(CHANGE, 'Replace or remove a consumer', { others })
   expect(await follow(CHANGE, 'Change `effects`')).toMatch(/Left out: .*\d+ handled, 1 dropped/)
+  await expectEachOnce()
+})
+
+it("a new consumer gets the events that came before its queue's policy", async () => {
+  const { others } = version
+  const audit: ConsumerSpec = { name: 'Audit', log: 'audit', types: ['OrderPlaced'] }
+  const printed = await follow(CHANGE, 'Add a consumer', { others: [...others, audit] })
+  expect(printed).toMatch(/^[1-9]\d* events? sent, .* 0 kept/m)
+  expect(printed).toMatch(/^Audit +\d+ handled, \d+ earlier$/m)
+  expect(await follow(CHANGE, 'Replace or remove a consumer', { others })).toMatch(
+    /Audit +0 waiting, 0 dead, 0 undelivered/,
+  )
   await expectEachOnce()
 })
 
