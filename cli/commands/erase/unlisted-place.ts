@@ -1,11 +1,21 @@
-// The dead letters of a consumer that takes only sources which the outbox does not list. Another outbox may have those
-// sources now, so the consumer counts as ours only if it has a dead letter of one of the aggregate's events.
+// The dead letters of a consumer that takes only sources which the outbox does not list.
 
 import { UNLISTED_REASON } from '../shared/deployment/row-sources.js'
 import { type Erasure, NOTHING, orGap, type Place } from './place.js'
 
 /** Erase this place before the table and the archive, because a second run needs their events to find the consumer. */
 export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonly string[]): Place {
+  return {
+    ...letters,
+    erase: async (feedback) => {
+      const { events, gaps } = await orGap(erasure, letters.erase(feedback))
+      return { events, gaps: gaps.length === 0 ? [] : [...gaps, ...keepEventsOf(erasure, sources)] }
+    },
+  }
+}
+
+/** A consumer of another outbox or app counts as ours only if it has a dead letter of one of the aggregate's events. */
+export function foreignPlace(erasure: Erasure, letters: Place): Place {
   const { notes } = erasure
   const { name } = letters
   let isOurs = false
@@ -21,11 +31,7 @@ export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonl
       if (finding.gaps.length > 0) notes.addNotChecked(name, UNLISTED_REASON)
       return NOTHING
     },
-    erase: async (feedback) => {
-      if (!isOurs) return NOTHING
-      const { events, gaps } = await orGap(erasure, letters.erase(feedback))
-      return { events, gaps: gaps.length === 0 ? [] : [...gaps, ...keepEventsOf(erasure, sources)] }
-    },
+    erase: async (feedback) => (isOurs ? letters.erase(feedback) : NOTHING),
   }
 }
 

@@ -126,7 +126,7 @@ export async function readHistory(
 /**
  * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
  *
- * @param sources the events' unlisted sources. Their consumers may be another outbox's, so they cause no gap.
+ * @param sources the events' unlisted sources. Their consumers cause a gap only if they are in the outbox's app.
  */
 async function readConsumers(
   deployment: Deployment,
@@ -142,15 +142,21 @@ async function readConsumers(
   const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
   for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
     hints.push(`Cannot look for ${place}: ${why}.`)
-  const consumers = await readAllEvidence(deployment, known, options)
+  const { own, foreign } = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
+    (error: unknown) => {
+      const none = addSearchGap(error)
+      return { own: none, foreign: none }
+    },
+  )
+  const consumers = [
+    ...(await readAllEvidence(deployment, known, options)),
+    ...(await readAllEvidence(deployment, own, options)),
+  ]
   for (const { name, error, letterGaps } of consumers) {
     if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
     for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
   }
-  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
-    addSearchGap,
-  )
-  for (const consumer of await readAllEvidence(deployment, unlisted, options)) {
+  for (const consumer of await readAllEvidence(deployment, foreign, options)) {
     const { name, error, letterGaps } = consumer
     if (error === undefined) consumers.push(consumer)
     if (error !== undefined || letterGaps.length > 0)
