@@ -85,6 +85,7 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
   ],
   '0.6.0': [
     'docs/consumers.md#publish-from-a-handler',
+    'docs/leftovers.md#undelivered-events',
     'docs/nightly-check.md',
     'docs/nightly-check.md#permissions',
     'docs/operations.md#events-missing',

@@ -20,7 +20,11 @@ export const RECOVER_PRINTER: Printer<RecoverPlan, Recovered> = {
         ...failures.map(({ eventId, reason }) => printable(`failed  ${eventId ?? '-'}  ${reason}`)),
         `${plural(sent, 'event')} sent, ${plural(deleted, 'record')} deleted, ${kept} kept`,
       ],
-      warnings: complete ? [] : ['Not everything was recovered. Run the command again for the rest.'],
+      warnings: complete
+        ? []
+        : [
+            'Not everything was recovered. The rest is still in the undelivered queue: see docs/leftovers.md#undelivered-events',
+          ],
       isFailed: !complete,
     }
   },

@@ -222,6 +222,8 @@ it('recover finds events in the archive and by a scan, and keeps the record of a
   expect(await run('recover Plain --scan --yes', 1)).toMatch(
     /neither in the table.*1 record deleted, 1 kept/s,
   )
+  const { error } = await runInShop(cloud, ['recover', 'Plain', '--scan', '--yes'])
+  expect(error).toContain('The rest is still in the undelivered queue')
   expect(handled('Plain', events)).toEqual(['0', '1'])
 })
 
