@@ -53,11 +53,3 @@ export const OUTBOX_MARK: RegExp = new RegExp(`^(.*)${PART.relayFailureQueue}${H
 export const CONSUMER_MARK: RegExp = new RegExp(
   `^(.*)(?:${PART.undeliveredQueue}|${PART.undeliveredFifoQueue})${HASH}`,
 )
-
-/** To fit a name's limit, CloudFormation shortens the stack's name. A bucket's keeps the least, a little more than this. */
-const KEPT_CHARACTERS = 20
-
-/** How each name begins that CloudFormation generates for a resource of this stack. */
-export function generatedNamePrefix(stackName: string): string {
-  return `${stackName}-`.slice(0, KEPT_CHARACTERS)
-}

@@ -16,7 +16,6 @@ import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '.
 import {
   findUnlistedConsumers,
   listUnlistedSources,
-  type UnlistedConsumers,
   withRowSources,
 } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
@@ -24,7 +23,7 @@ import { plural } from '../text.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
-import { foreignPlace, keepEventsOf, unlistedPlace } from './unlisted-place.js'
+import { keepEventsOf, unlistedPlace } from './unlisted-place.js'
 import { whoseLetters } from './whose-letters.js'
 
 interface ConsumerPlaces {
@@ -52,9 +51,7 @@ export async function consumerPlaces(
     return { letters, unlisted: { letters: [], consumers: [] }, queues: [], routes: [], consumers: [] }
   }
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
-  const withSources = withRowSources(deployment, sources)
-  const own = await createPlaces(erasure, withSources, found.own, feedback)
-  const foreign = await createPlaces(erasure, withSources, found.foreign, feedback)
+  const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
   // A route that cannot be read may take only unlisted sources.
   const kept = found.listed.unread.length > 0 ? keepEventsOf(erasure, sources) : []
   return {
@@ -62,17 +59,14 @@ export async function consumerPlaces(
     consumers: listed.consumers,
     routes: found.listed.routes,
     unlisted: {
-      letters: [
-        ...own.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
-        ...foreign.letters.map((letters) => foreignPlace(erasure, unlistedPlace(erasure, letters, sources))),
-      ],
-      consumers: [...own.consumers, ...foreign.consumers],
+      letters: unlisted.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
+      consumers: unlisted.consumers,
     },
-    queues: [...listed.queues, ...own.queues, ...foreign.queues],
+    queues: [...listed.queues, ...unlisted.queues],
   }
 }
 
-type Routes = Readonly<Record<'listed' | keyof UnlistedConsumers, FoundConsumers<FullRoute>>>
+type Routes = Readonly<Record<'listed' | 'unlisted', FoundConsumers<FullRoute>>>
 
 async function findRoutes(
   erasure: Erasure,
@@ -83,15 +77,14 @@ async function findRoutes(
   const known = await findProvenConsumers(deployment, options)
   for (const failure of known.unsearched)
     notes.notChecked.push(explainUnsearched(failure, options, 'consumer.grantErase'))
-  const { own, foreign } = await findUnlistedConsumers(deployment, { sources, known }, options)
-  const allRoutes = [...known.routes, ...own.routes, ...foreign.routes]
-  await noteOtherTargets(erasure, withRowSources(deployment, sources), allRoutes)
+  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, options)
+  await noteOtherTargets(erasure, withRowSources(deployment, sources), [...known.routes, ...unlisted.routes])
   const read = (route: ConsumerRoute): Promise<FullRoute> => withOtherRules(deployment, route)
   const readAll = async ({ routes, unread }: FoundConsumers): Promise<FoundConsumers<FullRoute>> => ({
     routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
     unread,
   })
-  return { listed: await readAll(known), own: await readAll(own), foreign: await readAll(foreign) }
+  return { listed: await readAll(known), unlisted: await readAll(unlisted) }
 }
 
 async function createPlaces(

@@ -1,9 +1,9 @@
-// The dead letters of a consumer that takes only sources which the outbox does not list.
+// The dead letters of a consumer that takes only sources which the outbox does not list. Only the aggregate's events lead
+// to that consumer, so they stay until it has been searched in full.
 
-import { UNLISTED_REASON } from '../shared/deployment/row-sources.js'
-import { type Erasure, NOTHING, orGap, type Place } from './place.js'
+import { type Erasure, orGap, type Place } from './place.js'
 
-/** Erase this place before the table and the archive, because a second run needs their events to find the consumer. */
+/** Erase this place before the table and the archive, because it decides whether their events stay. */
 export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonly string[]): Place {
   return {
     ...letters,
@@ -11,27 +11,6 @@ export function unlistedPlace(erasure: Erasure, letters: Place, sources: readonl
       const { events, gaps } = await orGap(erasure, letters.erase(feedback))
       return { events, gaps: gaps.length === 0 ? [] : [...gaps, ...keepEventsOf(erasure, sources)] }
     },
-  }
-}
-
-/** A consumer of another outbox or app counts as ours only if it has a dead letter of one of the aggregate's events. */
-export function foreignPlace(erasure: Erasure, letters: Place): Place {
-  const { notes } = erasure
-  const { name } = letters
-  let isOurs = false
-  return {
-    ...letters,
-    get isOnlyChecked() {
-      return !isOurs
-    },
-    find: async () => {
-      const finding = { ...NOTHING, ...(await orGap(erasure, letters.find())) }
-      isOurs ||= finding.events > 0
-      if (isOurs) return finding
-      if (finding.gaps.length > 0) notes.addNotChecked(name, UNLISTED_REASON)
-      return NOTHING
-    },
-    erase: async (feedback) => (isOurs ? letters.erase(feedback) : NOTHING),
   }
 }
 

@@ -15,11 +15,7 @@ import {
   findProvenConsumers,
 } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import {
-  findUnlistedConsumers,
-  listUnlistedSources,
-  UNLISTED_REASON,
-} from '../shared/deployment/row-sources.js'
+import { findUnlistedConsumers, listUnlistedSources } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
@@ -126,7 +122,7 @@ export async function readHistory(
 /**
  * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
  *
- * @param sources the events' unlisted sources. Their consumers cause a gap only if they are in the outbox's app.
+ * @param sources the events' unlisted sources
  */
 async function readConsumers(
   deployment: Deployment,
@@ -142,25 +138,16 @@ async function readConsumers(
   const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
   for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
     hints.push(`Cannot look for ${place}: ${why}.`)
-  const { own, foreign } = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
-    (error: unknown) => {
-      const none = addSearchGap(error)
-      return { own: none, foreign: none }
-    },
+  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
+    addSearchGap,
   )
   const consumers = [
     ...(await readAllEvidence(deployment, known, options)),
-    ...(await readAllEvidence(deployment, own, options)),
+    ...(await readAllEvidence(deployment, unlisted, options)),
   ]
   for (const { name, error, letterGaps } of consumers) {
     if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
     for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
-  }
-  for (const consumer of await readAllEvidence(deployment, foreign, options)) {
-    const { name, error, letterGaps } = consumer
-    if (error === undefined) consumers.push(consumer)
-    if (error !== undefined || letterGaps.length > 0)
-      hints.push(`The consumer ${name} was not fully checked, because ${UNLISTED_REASON}.`)
   }
   return consumers
 }

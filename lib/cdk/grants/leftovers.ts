@@ -4,7 +4,6 @@
 import { Stack } from 'aws-cdk-lib'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IConstruct } from 'constructs'
-import { generatedNamePrefix } from '../../deployed-names.js'
 import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE, type KeyNames } from '../../environment.js'
 import {
   ATTRIBUTE,
@@ -17,6 +16,9 @@ import {
 import { type Condition, IN_TRANSACTION, ONLY_OUTBOX_KEYS, onlyKeys } from '../table/access.js'
 import { explainWildcards, grantAll, grantIfRoom, type Statement } from './statements.js'
 
+/** To fit a name's limit, CloudFormation shortens the stack's name. A bucket's keeps the least, a little more than this. */
+const KEPT_CHARACTERS = 20
+
 interface Patterns {
   readonly queues: string
   readonly buckets: string
@@ -27,7 +29,9 @@ interface Patterns {
 function patternsOf(scope: IConstruct): Patterns {
   let stack = Stack.of(scope)
   while (stack.nestedStackParent !== undefined) stack = stack.nestedStackParent
-  const start = `${generatedNamePrefix(stack.stackName)}*`
+  const { stackName } = stack
+  const start =
+    stackName.length < KEPT_CHARACTERS ? `${stackName}-*` : `${stackName.slice(0, KEPT_CHARACTERS)}*`
   return {
     queues: stack.formatArn({ service: 'sqs', resource: start }),
     buckets: stack.formatArn({ service: 's3', region: '', account: '', resource: start.toLowerCase() }),

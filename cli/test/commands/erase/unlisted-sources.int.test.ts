@@ -15,28 +15,32 @@ import { skipWaits } from '../skip-waits.js'
 import { useShortPolls } from './short-polls.js'
 
 const source = 'billing'
+const listedSource = 'shop'
 
 useShortPolls()
-const { cloud, documents, queues, tableName } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
-  const billing = new Stack(shop.node.root, 'Billing')
-  const other = new TransactionalOutbox(billing, 'Outbox', {
-    source,
-    eventBus: outbox.eventBus,
-    monitoring: false,
-  })
-  other.addConsumer(defineConsumer('Books', { events: [thingHappened], effects: 'repeatable' }), {
-    handler: addFunction(billing, 'Handler'),
-  })
-  const eraser = addFunction(shop, 'Eraser')
-  outbox.grantErase(eraser)
-  outbox.grantOperate(eraser)
-})
+const { cloud, documents, queues, tableName } = await setUpCliCloud(
+  { source: listedSource, monitoring: false },
+  (shop, outbox) => {
+    const billing = new Stack(shop.node.root, 'Billing')
+    const other = new TransactionalOutbox(billing, 'Outbox', {
+      source,
+      eventBus: outbox.eventBus,
+      monitoring: false,
+    })
+    other.addConsumer(defineConsumer('Books', { events: [thingHappened], effects: 'repeatable' }), {
+      handler: addFunction(billing, 'Handler'),
+    })
+    const eraser = addFunction(shop, 'Eraser')
+    outbox.grantErase(eraser)
+    outbox.grantOperate(eraser)
+  },
+)
 
 const createEvent = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: 'x' } })
 
-async function publish(aggregateId: string): Promise<OutboxEvent> {
+async function publish(aggregateId: string, rowSource = source): Promise<OutboxEvent> {
   const event = createEvent(aggregateId)
-  await new Outbox({ tableName, source, client: documents, clock: cloud.clock }).transact((tx) =>
+  await new Outbox({ tableName, source: rowSource, client: documents, clock: cloud.clock }).transact((tx) =>
     tx.publish(event),
   )
   await cloud.clock.advance('2s')
@@ -60,28 +64,45 @@ async function run(words: string, role?: string) {
 
 const listDeadLetters = async () =>
   JSON.stringify(await run('list --consumer Books --consumer-stack Billing --status dead'))
-const NOT_CHECKED = expect.arrayContaining([
-  { place: 'consumer Books', why: expect.stringContaining('Only if nobody else sends under its source') },
-])
 
-it("neither shows nor erases the other outbox's dead letter of the same aggregate", async () => {
+it("names the other outbox's dead letter of the same aggregate, but neither shows nor erases it", async () => {
   const [{ eventId }, theirs] = [await publish('same'), createEvent('same')]
   await addDeadLetter(theirs)
   expect.soft(await run('history Thing/same')).toMatchObject({ events: [{ eventId }] })
-  expect(await run('erase Thing/same --yes')).toMatchObject({ code: 0, notChecked: NOT_CHECKED })
+  const result = await run('erase Thing/same --yes --undelivered')
+  expect([result.code, JSON.stringify(result)]).toEqual([1, expect.stringContaining(theirs.eventId)])
   expect(await listDeadLetters()).toContain(theirs.eventId)
 })
 
-it('needs no grant for that consumer, and says that it was not checked', async () => {
-  await publish('denied')
+it('fails and keeps the row until its role can read that consumer', async () => {
+  const event = await publish('denied')
+  await addDeadLetter(event)
   expect.soft(await run('history Thing/denied', 'Shop/Eraser')).toMatchObject({
-    complete: true,
-    hints: expect.arrayContaining([expect.stringContaining('Books')]),
+    complete: false,
+    gaps: expect.arrayContaining([expect.stringContaining('Books')]),
   })
-  expect(await run('erase Thing/denied --yes', 'Shop/Eraser')).toMatchObject({
-    code: 0,
-    notChecked: NOT_CHECKED,
-  })
+  for (const flags of ['--yes', '--yes --undelivered']) {
+    const result = await run(`erase Thing/denied ${flags}`, 'Shop/Eraser')
+    expect([result.code, JSON.stringify(result)]).toEqual([1, expect.stringContaining('consumer.grantErase')])
+  }
+  expect(await run('erase Thing/denied --yes --undelivered')).toMatchObject({ code: 0, complete: true })
+  expect(await listDeadLetters()).not.toContain(event.eventId)
+})
+
+it('needs no grant for that consumer if the aggregate has no event of its source', async () => {
+  await publish('listed', listedSource)
+  expect(await run('erase Thing/listed --yes', 'Shop/Eraser')).toMatchObject({ code: 0, nothingFound: false })
+})
+
+it("fails and keeps the row while the consumer's undelivered queue has a message", async () => {
+  const event = await publish('stuck')
+  const QueueUrl = cloud.physicalId('Billing/Outbox/Books/UndeliveredQueue')
+  const MessageBody = JSON.stringify(eventBridgeEvent(event, { source }))
+  await queues.send(new SendMessageCommand({ QueueUrl, MessageBody }))
+  expect.soft(await run('erase Thing/stuck --yes --undelivered')).toMatchObject({ code: 1 })
+  expect(await run('recover Books --consumer-stack Billing --yes')).toMatchObject({ code: 0, sent: 1 })
+  await cloud.clock.advance('2s')
+  expect(await run('erase Thing/stuck --yes')).toMatchObject({ code: 0, nothingFound: false })
 })
 
 it('keeps a row until its dead letter is erased, so that a second run finishes the first', async () => {
