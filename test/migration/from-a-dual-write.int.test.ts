@@ -5,7 +5,7 @@ import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dy
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { signIn } from '../../cli/test/commands/set-up.js'
-import { skipWaits } from '../../cli/test/commands/skip-waits.js'
+import { systemClock } from '../../lib/util/clock.js'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { findShown } from '../docs/shown-output.js'
@@ -61,9 +61,36 @@ it('no order or email is lost or doubled under load at any step of the guide, or
       .map(({ MessageBody }) => JSON.parse(String(MessageBody)).detail)
 
   await signIn(cloud)
-  skipWaits(() => cloud.clock.now())
+  vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  vi.spyOn(systemClock, 'sleep').mockImplementation(async (time) => void (await cloud.clock.advance(time)))
+  onTestFinished(() => void vi.restoreAllMocks())
 
-  for (const step of [1, 0, 1, 2, 1, 2, 3, 2, 3, 4, 3, 4, 5, 4]) {
+  const outbox = async (...words: string[]) => {
+    const { code, error } = await runInShop(cloud, [...words, '--yes'])
+    expect(code, error).toBe(0)
+  }
+  /** Leaves an event that was handled from the queue, and whose direct invocation Lambda has yet to retry. */
+  const failDirectInvocation = async () => {
+    const repair = cloud.faults.inject({
+      caller: 'Shop/SendReceipt',
+      service: 'dynamodb',
+      kind: 'error',
+      code: 'AccessDeniedException',
+    })
+    await checkOut()
+    await cloud.clock.advance('2s')
+    repair()
+    await cloud.clock.advance('15s')
+  }
+
+  const route = [1, 0, 1, 2, 1, 2, 3, 2, 3, 4, 3, 4, 5, 4]
+  for (const [index, step] of route.entries()) {
+    const restoresOldHandlers = step === 3 && route[index - 1] === 4
+    if (restoresOldHandlers) {
+      await failDirectInvocation()
+      await outbox('pause')
+      await cloud.clock.advance('5m')
+    }
     // Each resource change waits for one checkout, and runs concurrently with the next.
     let running = checkOut()
     await cloud.deploy(steps.assemblyOf(step), {
@@ -74,6 +101,7 @@ it('no order or email is lost or doubled under load at any step of the guide, or
       },
     })
     await running
+    if (restoresOldHandlers) await outbox('resume')
     await checkOut()
     await cloud.clock.advance('1m')
 
