@@ -42,6 +42,12 @@ const deploy = (version: Version) => cloud.deploy(synth(version))
 const idOf = (path: string): string => cloud.physicalId(`Shop/Outbox/${path}`)
 const nameOf = (path: string): string => idOf(path).split('/').at(-1) ?? ''
 
+/** Keeps the handler down until the old queue's mapping is gone, because a retry can fall due during the deployment. */
+async function replaceQueues(version: Version): Promise<void> {
+  await deploy({ ...version, isDown: true })
+  await deploy(version)
+}
+
 function eventOf(aggregateId: string, aggregateVersion?: number, minutes?: number): OutboxEvent {
   const when =
     minutes === undefined
@@ -106,7 +112,7 @@ it('finds the waiting events, dead letters and kept letters after `fifo` is adde
   const letter = { messageId: randomUUID(), sentAt: new Date().toISOString(), body, attributes: {} }
   await s3.send(new PutObjectCommand({ Bucket: first.bucket, Key: keptKey(letter), Body: keptText(letter) }))
   await cloud.clock.advance('2m')
-  await deploy({ fifo: true })
+  await replaceQueues({ fifo: true })
 
   const { code, findings } = await doctor()
   found = findings
@@ -233,7 +239,7 @@ const handledAsAccounts = eventOf('a', 7)
 it('gives a renamed consumer its events, and its inbox before them', async () => {
   await deploy({ fifo: true, isDown: true })
   await publish('shop', eventOf('a', 5), eventOf('a', 6))
-  await deploy({ id: 'Accounts', hasHold: true })
+  await replaceQueues({ id: 'Accounts', hasHold: true })
   await publish('shop', handledAsAccounts)
   await cloud.clock.advance('30s')
 
