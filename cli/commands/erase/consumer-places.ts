@@ -52,8 +52,7 @@ export async function consumerPlaces(
   }
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
   const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
-  // A route that cannot be read may take only unlisted sources.
-  const kept = found.listed.unread.length > 0 ? keepEventsOf(erasure, sources) : []
+  const kept = found.mayHaveMore ? keepEventsOf(erasure, sources) : []
   return {
     letters: [...listed.letters, ...kept.map((gap) => unreadPlace('consumers', gap))],
     consumers: listed.consumers,
@@ -66,7 +65,12 @@ export async function consumerPlaces(
   }
 }
 
-type Routes = Readonly<Record<'listed' | 'unlisted', FoundConsumers<FullRoute>>>
+interface Routes {
+  readonly listed: FoundConsumers<FullRoute>
+  readonly unlisted: FoundConsumers<FullRoute>
+  /** A route or a stack could not be read, and its consumer may take only unlisted sources. */
+  readonly mayHaveMore: boolean
+}
 
 async function findRoutes(
   erasure: Erasure,
@@ -84,7 +88,8 @@ async function findRoutes(
     routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
     unread,
   })
-  return { listed: await readAll(known), unlisted: await readAll(unlisted) }
+  const mayHaveMore = known.unread.length > 0 || known.unsearched.some(({ stack }) => stack !== undefined)
+  return { listed: await readAll(known), unlisted: await readAll(unlisted), mayHaveMore }
 }
 
 async function createPlaces(

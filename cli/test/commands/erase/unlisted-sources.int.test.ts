@@ -1,12 +1,13 @@
 // The outbox has rows of a source that it does not list. Another outbox has taken that source over, so its consumer can
 // have dead letters of both.
 
+import { EventBridge } from '@aws-sdk/client-eventbridge'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
 import { defineConsumer, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
@@ -29,6 +30,11 @@ const { cloud, documents, queues, tableName } = await setUpCliCloud(
     })
     other.addConsumer(defineConsumer('Books', { events: [thingHappened], effects: 'repeatable' }), {
       handler: addFunction(billing, 'Handler'),
+    })
+    // With this consumer, the outbox knows that stack.
+    outbox.addConsumer(defineConsumer('Taxes', { events: [thingHappened], effects: 'repeatable' }), {
+      sources: ['taxes'],
+      handler: addFunction(billing, 'TaxHandler'),
     })
     const eraser = addFunction(shop, 'Eraser')
     outbox.grantErase(eraser)
@@ -130,5 +136,19 @@ it("keeps a row while the consumers cannot be listed, and then names the consume
   cloud.faults.clear()
   const { code, otherCopies } = await run('erase Thing/unread --yes --undelivered')
   expect([code, JSON.stringify(otherCopies)]).toEqual([0, expect.stringContaining('Books')])
+  expect(await listDeadLetters()).not.toContain(event.eventId)
+})
+
+it("keeps a row while a consumer's stack cannot be listed, because that consumer may have lost its rule", async () => {
+  const event = await publish('no-rule')
+  await addDeadLetter(event)
+  const events = new EventBridge(cloud.clientConfig)
+  onTestFinished(() => events.destroy())
+  const [EventBusName, Name] = cloud.physicalId('Billing/Outbox/Books/Rule').split('|')
+  await events.removeTargets({ EventBusName, Rule: Name, Ids: ['Target0'] })
+  await events.deleteRule({ EventBusName, Name })
+  const erase = 'erase Thing/no-rule --yes --undelivered'
+  expect(await run(erase, 'Shop/Eraser')).toMatchObject({ code: 1, complete: false })
+  expect(await run(erase)).toMatchObject({ code: 0, nothingFound: false })
   expect(await listDeadLetters()).not.toContain(event.eventId)
 })
