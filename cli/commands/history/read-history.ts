@@ -2,21 +2,13 @@ import type { Place, Position } from '../../../lib/consumer/message/order.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { eventTime } from '../../../lib/event/event-time.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { inlineCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
-import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { explainReadError } from '../shared/deployment/consumer.js'
-import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
-import {
-  type ConsumerSearch,
-  explainUnsearched,
-  findProvenConsumers,
-} from '../shared/deployment/find-consumers.js'
+import { createDeployment } from '../shared/deployment/deployment.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import { findUnlistedConsumers, listUnlistedSources } from '../shared/deployment/row-sources.js'
-import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import { listUnlistedSources } from '../shared/deployment/row-sources.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
@@ -33,11 +25,12 @@ import {
   restartsIn,
   versionText,
 } from '../shared/events/places.js'
-import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
+import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
 import { describeDrop, type Outcome } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
+import { readConsumers, withDeployedPatterns } from './read-consumers.js'
 
 /**
  * Finds an aggregate's events, and what each consumer did with them. The command and the console both use this.
@@ -117,82 +110,6 @@ export async function readHistory(
     gaps: [...gaps],
     ...(hints.length > 0 && { hints }),
   }
-}
-
-/**
- * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
- *
- * @param sources the events' unlisted sources
- */
-async function readConsumers(
-  deployment: Deployment,
-  sources: readonly string[],
-  options: AggregateSearch,
-  gaps: Set<string>,
-  hints: string[],
-): Promise<ConsumerEvidence[]> {
-  const addSearchGap = (error: unknown): Pick<ConsumerSearch, 'routes' | 'unread' | 'unsearched'> => {
-    gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
-    return { routes: [], unread: [], unsearched: [] }
-  }
-  const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
-  for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
-    hints.push(`Cannot look for ${place}: ${why}.`)
-  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
-    addSearchGap,
-  )
-  const consumers = [
-    ...(await readAllEvidence(deployment, known, options)),
-    ...(await readAllEvidence(deployment, unlisted, options)),
-  ]
-  for (const { name, error, letterGaps } of consumers) {
-    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
-    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
-  }
-  return consumers
-}
-
-async function readAllEvidence(
-  deployment: Deployment,
-  { routes, unread }: Pick<ConsumerSearch, 'routes' | 'unread'>,
-  options: AggregateSearch,
-): Promise<ConsumerEvidence[]> {
-  return [
-    ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
-      concurrency: CONCURRENT_CONSUMERS,
-    })),
-    ...unread.map(({ name, error }) => unreadConsumer(name, explainReadError(error, options), [undefined])),
-  ]
-}
-
-/**
- * Someone may have edited a live pattern, so an event is meant for a consumer if the deployed one takes it too. Only the
- * live pattern counts if the role cannot read the stack's events, or if the rule was last deployed long ago.
- */
-async function withDeployedPatterns(
-  deployment: Deployment,
-  consumers: readonly ConsumerEvidence[],
-  events: readonly FoundEvent[],
-  now: number,
-  hints: string[],
-): Promise<readonly ConsumerEvidence[]> {
-  const excludesOne = ({ patterns }: ConsumerEvidence): boolean =>
-    events.some((event) => matchPatterns(patterns, event) === 'no')
-  if (!consumers.some(excludesOne)) return consumers
-  const found = await readSubscriptions(deployment, { now, since: now, reach: 'brief' }).catch(
-    () => undefined,
-  )
-  const liveOnly = consumers.filter(
-    (one) => excludesOne(one) && found?.unread.some(({ name }) => name === one.name),
-  )
-  if (liveOnly.length > 0)
-    hints.push(
-      `Only the live pattern was used for ${liveOnly.map(({ name }) => name).join(', ')}. ${inlineCommand('doctor')} compares it with the deployed one.`,
-    )
-  return consumers.map((consumer) => {
-    const deployed = found?.subscriptions.find(({ queueArn }) => queueArn === consumer.queueArn)
-    return { ...consumer, patterns: [...consumer.patterns, ...(deployed?.patterns ?? [])] }
-  })
 }
 
 /** Dead letters and the records of drops outlive an event's row, so they may be its only trace. */

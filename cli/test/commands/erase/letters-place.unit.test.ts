@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { lettersPlace } from '../../../commands/erase/consumer-places.js'
+import { lettersPlace } from '../../../commands/erase/letters-place.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'

@@ -1,0 +1,93 @@
+// Finds the consumers that an aggregate's history shows, and reads their settings and dead letters.
+
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import { inlineCommand } from '../printed-command.js'
+import { matchPatterns } from '../shared/aws/pattern-match.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import {
+  type ConsumerSearch,
+  explainUnsearched,
+  findProvenConsumers,
+} from '../shared/deployment/find-consumers.js'
+import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
+import { findUnlistedConsumers } from '../shared/deployment/row-sources.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import type { AggregateSearch, FoundEvent } from '../shared/events/find-events.js'
+import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
+
+/**
+ * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
+ *
+ * @param sources the events' unlisted sources
+ */
+export async function readConsumers(
+  deployment: Deployment,
+  sources: readonly string[],
+  options: AggregateSearch,
+  gaps: Set<string>,
+  hints: string[],
+): Promise<ConsumerEvidence[]> {
+  const addSearchGap = (error: unknown): Pick<ConsumerSearch, 'routes' | 'unread' | 'unsearched'> => {
+    gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
+    return { routes: [], unread: [], unsearched: [] }
+  }
+  const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
+  for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
+    hints.push(`Cannot look for ${place}: ${why}.`)
+  const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
+    addSearchGap,
+  )
+  const consumers = [
+    ...(await readAllEvidence(deployment, known, options)),
+    ...(await readAllEvidence(deployment, unlisted, options)),
+  ]
+  for (const { name, error, letterGaps } of consumers) {
+    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
+    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
+  }
+  return consumers
+}
+
+async function readAllEvidence(
+  deployment: Deployment,
+  { routes, unread }: Pick<ConsumerSearch, 'routes' | 'unread'>,
+  options: AggregateSearch,
+): Promise<ConsumerEvidence[]> {
+  return [
+    ...(await mapConcurrently(routes, (route) => readEvidence(deployment, route, options), {
+      concurrency: CONCURRENT_CONSUMERS,
+    })),
+    ...unread.map(({ name, error }) => unreadConsumer(name, explainReadError(error, options), [undefined])),
+  ]
+}
+
+/**
+ * Someone may have edited a live pattern, so an event is meant for a consumer if the deployed one takes it too. Only the
+ * live pattern counts if the role cannot read the stack's events, or if the rule was last deployed long ago.
+ */
+export async function withDeployedPatterns(
+  deployment: Deployment,
+  consumers: readonly ConsumerEvidence[],
+  events: readonly FoundEvent[],
+  now: number,
+  hints: string[],
+): Promise<readonly ConsumerEvidence[]> {
+  const excludesOne = ({ patterns }: ConsumerEvidence): boolean =>
+    events.some((event) => matchPatterns(patterns, event) === 'no')
+  if (!consumers.some(excludesOne)) return consumers
+  const found = await readSubscriptions(deployment, { now, since: now, reach: 'brief' }).catch(
+    () => undefined,
+  )
+  const liveOnly = consumers.filter(
+    (one) => excludesOne(one) && found?.unread.some(({ name }) => name === one.name),
+  )
+  if (liveOnly.length > 0)
+    hints.push(
+      `Only the live pattern was used for ${liveOnly.map(({ name }) => name).join(', ')}. ${inlineCommand('doctor')} compares it with the deployed one.`,
+    )
+  return consumers.map((consumer) => {
+    const deployed = found?.subscriptions.find(({ queueArn }) => queueArn === consumer.queueArn)
+    return { ...consumer, patterns: [...consumer.patterns, ...(deployed?.patterns ?? [])] }
+  })
+}
