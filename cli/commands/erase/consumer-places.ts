@@ -4,6 +4,7 @@ import type { Consumer } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
+import { findForeignOnBus } from '../shared/deployment/foreign-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import {
@@ -16,11 +17,12 @@ import { lettersPlace, unreadPlace } from './letters-place.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
-import { keepEventsOf, unlistedPlace } from './unlisted-place.js'
+import { keepUnlistedEvents, unlistedPlace } from './unlisted-place.js'
+import type { Judge } from './whose-letters.js'
 
 interface ConsumerPlaces {
   readonly letters: readonly Place[]
-  /** The further consumers that an event's unlisted source leads to. */
+  /** The consumers of other sources, found through the aggregate's events or the app's stacks. */
   readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'consumers'>
   readonly queues: readonly Place[]
   readonly routes: readonly FullRoute[]
@@ -39,18 +41,26 @@ export async function consumerPlaces(
   try {
     found = await findRoutes(erasure, deployment, sources)
   } catch (error) {
-    const letters = [unreadPlace('consumers', whyFailed(error, erasure), ...keepEventsOf(erasure, sources))]
+    const letters = [unreadPlace('consumers', whyFailed(error, erasure), ...keepUnlistedEvents(erasure))]
     return { letters, unlisted: { letters: [], consumers: [] }, queues: [], routes: [], consumers: [] }
   }
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
   const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
-  const kept = found.mayHaveMore ? keepEventsOf(erasure, sources) : []
+  const foreign = await createPlaces(erasure, deployment, found.foreign, feedback)
+  // A route that could not be read may take only unlisted sources.
+  const kept = found.listed.unread.length > 0 ? keepUnlistedEvents(erasure) : []
   return {
-    letters: [...listed.letters, ...kept.map((gap) => unreadPlace('consumers', gap))],
+    letters: [
+      ...listed.letters.map(({ create }) => create()),
+      ...kept.map((gap) => unreadPlace('consumers', gap)),
+    ],
     consumers: listed.consumers,
     routes: found.listed.routes,
     unlisted: {
-      letters: unlisted.letters.map((letters) => unlistedPlace(erasure, letters, sources)),
+      letters: [
+        ...unlisted.letters.map(({ patterns, create }) => unlistedPlace(erasure, patterns, create)),
+        ...foreign.letters.map(({ create }) => unlistedPlace(erasure, [], create)),
+      ],
       consumers: unlisted.consumers,
     },
     queues: [...listed.queues, ...unlisted.queues],
@@ -60,8 +70,8 @@ export async function consumerPlaces(
 interface Routes {
   readonly listed: FoundConsumers<FullRoute>
   readonly unlisted: FoundConsumers<FullRoute>
-  /** A route or a stack could not be read, and its consumer may take only unlisted sources. */
-  readonly mayHaveMore: boolean
+  /** They take none of the events' sources. But a dead letter outlives its row, which may have had another. */
+  readonly foreign: FoundConsumers<FullRoute>
 }
 
 async function findRoutes(
@@ -80,8 +90,14 @@ async function findRoutes(
     routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
     unread,
   })
-  const mayHaveMore = known.unread.length > 0 || known.unsearched.some(({ stack }) => stack !== undefined)
-  return { listed: await readAll(known), unlisted: await readAll(unlisted), mayHaveMore }
+  const foreign = await findForeignOnBus(deployment, known, unlisted)
+  return { listed: await readAll(known), unlisted: await readAll(unlisted), foreign: await readAll(foreign) }
+}
+
+interface ConsumerLetters {
+  /** A pattern that could not be read is undefined. */
+  readonly patterns: readonly unknown[]
+  readonly create: (judge?: Judge) => Place
 }
 
 async function createPlaces(
@@ -89,26 +105,31 @@ async function createPlaces(
   deployment: Deployment,
   { routes, unread }: FoundConsumers<FullRoute>,
   feedback: Feedback,
-): Promise<Pick<ConsumerPlaces, 'letters' | 'queues' | 'consumers'>> {
+): Promise<Pick<ConsumerPlaces, 'queues' | 'consumers'> & { readonly letters: readonly ConsumerLetters[] }> {
   const now = erasure.clock.now()
   // Without them, an event that a position has passed is reported as not checked.
   const deployed = once(() => readSubscriptions(deployment, { now, since: now }).catch(() => undefined))
-  const letters: Place[] = []
+  const letters: ConsumerLetters[] = []
   const queues: Place[] = []
   const consumers: Consumer[] = []
-  const addUnread = (name: string, error: unknown): void =>
-    void letters.push(unreadPlace(`consumer ${name}`, whyFailed(error, erasure, 'consumer')))
+  const addUnread = (name: string, patterns: readonly unknown[], error: unknown): void => {
+    const why = whyFailed(error, erasure, 'consumer')
+    letters.push({ patterns, create: () => unreadPlace(`consumer ${name}`, why) })
+  }
   for (const route of routes)
     try {
       const consumer = await deployment.consumer(route)
       consumers.push(consumer)
-      letters.push(lettersPlace(erasure, route, consumer))
+      letters.push({
+        patterns: route.patterns,
+        create: (judge) => lettersPlace(erasure, route, consumer, judge),
+      })
       const subscription = async (): Promise<Subscription | undefined> =>
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
       queues.push(queuePlace(erasure, route.patterns, consumer, feedback, subscription))
     } catch (error) {
-      addUnread(route.name, error)
+      addUnread(route.name, route.patterns, error)
     }
-  for (const { name, error } of unread) addUnread(name, error)
+  for (const { name, error } of unread) addUnread(name, [undefined], error)
   return { letters, queues, consumers }
 }

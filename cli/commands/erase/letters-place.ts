@@ -11,7 +11,7 @@ import type { Consumer } from '../shared/deployment/consumer.js'
 import type { FullRoute } from '../shared/deployment/listeners.js'
 import { plural } from '../text.js'
 import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
-import { whoseLetters } from './whose-letters.js'
+import { type Judge, whoseLetters } from './whose-letters.js'
 
 /** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */
 const UNKNOWN = 'unknown'
@@ -23,10 +23,15 @@ export function unreadPlace(name: string, ...gaps: string[]): Place {
 
 type LettersRoute = Pick<FullRoute, 'undeliveredArns' | 'unsourced'>
 
-export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Consumer): Place {
+export function lettersPlace(
+  erasure: Erasure,
+  route: LettersRoute,
+  consumer: Consumer,
+  judge: Judge = judgeBySource(erasure, route),
+): Place {
   const { clients, options, clock, notes } = erasure
   const source = new DeadLetters(clients, consumer, options, clock)
-  const choice = chooser(erasure, route, consumer)
+  const choice = chooser(erasure, consumer, judge)
   /** These messages may be the aggregate's. On a custom bus, `outbox recover` needs the event's row to deliver them. */
   const stuck = async (): Promise<string[]> => {
     let count = 0
@@ -40,8 +45,6 @@ export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Co
     find: async () => {
       const survey = await source.survey()
       const { chosen, gaps } = choice.planOf(survey)
-      for (const { writtenFor } of survey.letters)
-        if (writtenFor !== undefined) notes.similar.note(writtenFor)
       notes.dead.set(
         consumer.queueUrl,
         survey.letters.map(({ shown }) => shown),
@@ -64,22 +67,25 @@ export function lettersPlace(erasure: Erasure, route: LettersRoute, consumer: Co
   }
 }
 
+/** For a consumer of the outbox's sources. Its letters can also show that the user meant a similar name. */
+function judgeBySource({ aggregate, outbox, notes }: Erasure, { unsourced }: LettersRoute): Judge {
+  const sources = parseSources(outbox.environment)
+  return (letters) => {
+    for (const { writtenFor } of letters) if (writtenFor !== undefined) notes.similar.note(writtenFor)
+    return whoseLetters(letters, { aggregate, published: notes.published, patterns: unsourced, sources })
+  }
+}
+
 interface Chooser {
   readonly select: (letters: readonly Letter[]) => Letter[]
   readonly planOf: (survey: Survey, chosen?: readonly Letter[]) => Plan
 }
 
-function chooser({ aggregate, outbox, notes }: Erasure, route: LettersRoute, consumer: Consumer): Chooser {
-  const wanted = {
-    aggregate,
-    published: notes.published,
-    patterns: route.unsourced,
-    sources: parseSources(outbox.environment),
-  }
+function chooser({ notes }: Erasure, consumer: Consumer, judge: Judge): Chooser {
   const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
   const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
   const select = (letters: readonly Letter[]): Letter[] =>
-    whoseLetters(letters, wanted).ours.filter(({ shown }) => !notes.awaited.has(shown.eventId ?? ''))
+    judge(letters).ours.filter(({ shown }) => !notes.awaited.has(shown.eventId ?? ''))
   return {
     select,
     planOf: ({ letters, gaps, unseen, cutGroups }, chosen = select(letters)) => {
@@ -88,7 +94,7 @@ function chooser({ aggregate, outbox, notes }: Erasure, route: LettersRoute, con
       // SQS's count may be too low, so it does not prove that such a group ends there.
       if (unseen === 0 && cutGroups.size > 0)
         explained.push(`SQS shows only the first ten of a FIFO group, so there may be more. ${remedy}`)
-      const { doubts } = whoseLetters(letters, wanted)
+      const { doubts } = judge(letters)
       return {
         chosen,
         skipped: [],

@@ -20,6 +20,8 @@ interface Verdict {
   readonly doubts: readonly string[]
 }
 
+export type Judge = (letters: readonly Letter[]) => Verdict
+
 const MAX_NAMED_LETTERS = 5
 
 /**

@@ -11,19 +11,18 @@ import {
   findProvenConsumers,
 } from '../shared/deployment/find-consumers.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import { findUnlistedConsumers } from '../shared/deployment/row-sources.js'
+import { findUnlistedConsumers, listUnlistedSources } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { AggregateSearch, FoundEvent } from '../shared/events/find-events.js'
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
 
 /**
  * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
- *
- * @param sources the events' unlisted sources
+ * A consumer of only unlisted sources may be another service's, so it counts only if it takes or holds one of the events.
  */
 export async function readConsumers(
   deployment: Deployment,
-  sources: readonly string[],
+  events: readonly FoundEvent[],
   options: AggregateSearch,
   gaps: Set<string>,
   hints: string[],
@@ -35,18 +34,27 @@ export async function readConsumers(
   const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
   for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
     hints.push(`Cannot look for ${place}: ${why}.`)
+  const sources = listUnlistedSources(deployment, events)
   const unlisted = await findUnlistedConsumers(deployment, { sources, known }, {}, 'brief').catch(
     addSearchGap,
   )
-  const consumers = [
-    ...(await readAllEvidence(deployment, known, options)),
-    ...(await readAllEvidence(deployment, unlisted, options)),
-  ]
-  for (const { name, error, letterGaps } of consumers) {
-    if (error !== undefined) gaps.add(`Cannot read the consumer ${name}: ${error}.`)
-    for (const gap of letterGaps) gaps.add(`Dead letters of ${name}: ${gap}.`)
-  }
+  const consumers = await readAllEvidence(deployment, known, options)
+  for (const consumer of await readAllEvidence(deployment, unlisted, options))
+    if (events.some((event) => takesOrHolds(consumer, event))) consumers.push(consumer)
+    else hints.push(...describeUnread(consumer))
+  for (const gap of consumers.flatMap(describeUnread)) gaps.add(gap)
   return consumers
+}
+
+function takesOrHolds({ patterns, letters }: ConsumerEvidence, event: FoundEvent): boolean {
+  return matchPatterns(patterns, event) !== 'no' || letters.some(({ eventId }) => eventId === event.eventId)
+}
+
+function describeUnread({ name, error, letterGaps }: ConsumerEvidence): string[] {
+  return [
+    ...(error === undefined ? [] : [`Cannot read the consumer ${name}: ${error}.`]),
+    ...letterGaps.map((gap) => `Dead letters of ${name}: ${gap}.`),
+  ]
 }
 
 async function readAllEvidence(

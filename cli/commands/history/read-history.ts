@@ -8,7 +8,6 @@ import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { explainReadError } from '../shared/deployment/consumer.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import { listUnlistedSources } from '../shared/deployment/row-sources.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
   type AggregateSearch,
@@ -51,9 +50,14 @@ export async function readHistory(
   const archive = await eventsInArchive(clients, outbox, options)
   const gaps = new Set([...table.gaps, ...archive.gaps])
   const deployment = createDeployment(clients, outbox)
-  const sources = listUnlistedSources(deployment, [...table.events, ...archive.events])
   const hints: string[] = []
-  const consumers = await readConsumers(deployment, sources, options, gaps, hints)
+  const consumers = await readConsumers(
+    deployment,
+    [...table.events, ...archive.events],
+    options,
+    gaps,
+    hints,
+  )
   const records = await readAggregateRecords(clients, outbox, options.aggregate).catch(
     (error: unknown): undefined => {
       gaps.add(`Cannot read what was dropped: ${explainReadError(error, options, 'outbox.grantOperate')}.`)

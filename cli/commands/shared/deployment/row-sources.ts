@@ -18,7 +18,7 @@ export function withRowSources(deployment: Deployment, sources: readonly string[
 }
 
 export function listUnlistedSources(
-  { outbox }: Deployment,
+  { outbox }: Pick<Deployment, 'outbox'>,
   events: readonly { readonly source?: string }[],
 ): string[] {
   const listed = parseSources(outbox.environment)

@@ -101,9 +101,9 @@ async function judgeOwnership(
   return !isLive && parent === 'none' ? 'presumed' : 'foreign'
 }
 
-async function mayHaveBeenOnBus(
+export async function mayHaveBeenOnBus(
   deployment: Deployment,
-  { ruleName, subscriberArn }: Candidate,
+  { ruleName, subscriberArn }: ConsumerConstruct,
 ): Promise<boolean> {
   if (ruleName !== undefined) return true
   if (subscriberArn === undefined) return false

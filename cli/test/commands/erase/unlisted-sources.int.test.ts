@@ -4,10 +4,11 @@
 import { EventBridge } from '@aws-sdk/client-eventbridge'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
-import { defineConsumer, Outbox, type OutboxEvent } from 'serverless-outbox'
+import { defineConsumer, defineEvent, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished } from 'vitest'
+import { z } from 'zod'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
@@ -42,10 +43,18 @@ const { cloud, documents, queues, tableName } = await setUpCliCloud(
   },
 )
 
-const createEvent = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: 'x' } })
+const definition = { version: 1, aggregateType: 'Thing', schema: z.object({ text: z.string() }) }
+/** No consumer subscribes to it. */
+const thingNoted = defineEvent('ThingNoted', definition)
+const bareThing = defineEvent('ThingHappened', { ...definition, shape: 'bare', aggregateIdPath: 'text' })
 
-async function publish(aggregateId: string, rowSource = source): Promise<OutboxEvent> {
-  const event = createEvent(aggregateId)
+const createEvent = (aggregateId: string) => thingHappened.create({ aggregateId, data: { text: 'x' } })
+const createOldEvent = (aggregateId: string) => ({
+  ...createEvent(aggregateId),
+  occurredAt: new Date(cloud.clock.now() - 30 * 86_400_000).toISOString(),
+})
+
+async function publishEvent(event: OutboxEvent, rowSource = source): Promise<OutboxEvent> {
   await new Outbox({ tableName, source: rowSource, client: documents, clock: cloud.clock }).transact((tx) =>
     tx.publish(event),
   )
@@ -53,12 +62,21 @@ async function publish(aggregateId: string, rowSource = source): Promise<OutboxE
   return event
 }
 
-async function addDeadLetter(event: OutboxEvent): Promise<void> {
-  const QueueUrl = cloud.physicalId('Billing/Outbox/Books/DeadLetterQueue')
+const publish = (aggregateId: string, rowSource = source) => publishEvent(createEvent(aggregateId), rowSource)
+
+async function addMessage(queue: string, body: object): Promise<void> {
   await queues.send(
-    new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(eventBridgeEvent(event, { source })) }),
+    new SendMessageCommand({ QueueUrl: cloud.physicalId(queue), MessageBody: JSON.stringify(body) }),
   )
 }
+
+const addDeadLetter = (event: OutboxEvent) =>
+  addMessage('Billing/Outbox/Books/DeadLetterQueue', eventBridgeEvent(event, { source }))
+const addTaxLetter = (event: OutboxEvent) =>
+  addMessage('Billing/Taxes/DeadLetterQueue', eventBridgeEvent(event, { source: 'taxes' }))
+
+const notChecked = (place: string, text: string) =>
+  expect.arrayContaining([{ place, why: expect.stringContaining(text) }])
 
 async function run(words: string, role?: string) {
   await signIn(cloud, role)
@@ -71,13 +89,84 @@ async function run(words: string, role?: string) {
 const listDeadLetters = async () =>
   JSON.stringify(await run('list --consumer Books --consumer-stack Billing --status dead'))
 
-it("names the other outbox's dead letter of the same aggregate, but neither shows nor erases it", async () => {
-  const [{ eventId }, theirs] = [await publish('same'), createEvent('same')]
+it("succeeds beside the other outbox's dead letter of the same aggregate, and only names it", async () => {
+  const theirs = createEvent('same')
+  const { eventId } = await publish('same')
   await addDeadLetter(theirs)
   expect.soft(await run('history Thing/same')).toMatchObject({ events: [{ eventId }] })
-  const result = await run('erase Thing/same --yes --undelivered')
-  expect([result.code, JSON.stringify(result)]).toEqual([1, expect.stringContaining(theirs.eventId)])
+  expect(await run('erase Thing/same --yes')).toMatchObject({
+    code: 0,
+    notChecked: notChecked('consumer Books', theirs.eventId),
+  })
+  expect(await run('history Thing/same')).toMatchObject({ events: [] })
   expect(await listDeadLetters()).toContain(theirs.eventId)
+})
+
+it("erases its own dead letter, and leaves the other outbox's", async () => {
+  const [ours, theirs] = [await publish('both'), createEvent('both')]
+  for (const event of [ours, theirs]) await addDeadLetter(event)
+  expect(await run('erase Thing/both --yes --undelivered')).toMatchObject({ code: 0 })
+  const left = await listDeadLetters()
+  expect([left.includes(ours.eventId), left.includes(theirs.eventId)]).toEqual([false, true])
+})
+
+it('fails for a dead letter that is so old that its row may have expired', async () => {
+  const old = createOldEvent('old')
+  await addDeadLetter(old)
+  await publishEvent(thingNoted.create({ aggregateId: 'old', data: { text: 'x' } }))
+  const { code, places } = await run('erase Thing/old --yes --undelivered')
+  expect([code, JSON.stringify(places)]).toEqual([1, expect.stringContaining(old.eventId)])
+  expect(await listDeadLetters()).toContain(old.eventId)
+})
+
+it("names a dead letter of the app's consumer after all rows have expired, and leaves it", async () => {
+  const old = createOldEvent('expired')
+  await addTaxLetter(old)
+  for (const flags of ['--yes --undelivered', '--dry-run'])
+    expect(await run(`erase Thing/expired ${flags}`)).toMatchObject({
+      code: 0,
+      notChecked: notChecked('consumer Taxes', old.eventId),
+    })
+  expect(await run('erase thing/expired --yes')).toMatchObject({ code: 0, similar: [], notChecked: [] })
+})
+
+it('erases a dead letter of a consumer that no longer subscribes to its type or source', async () => {
+  const event = await publishEvent(thingNoted.create({ aggregateId: 'former', data: { text: 'x' } }))
+  await addDeadLetter(event)
+  await addMessage('Billing/Taxes/DeadLetterQueue', eventBridgeEvent(event, { source }))
+  expect(await run('history Thing/former')).toMatchObject({
+    events: [{ consumers: [{ name: 'Books', state: 'dead' }] }],
+  })
+  expect(await run('erase Thing/former --yes --undelivered')).toMatchObject({
+    code: 0,
+    places: expect.arrayContaining([
+      { place: 'consumer Books', events: 1, gaps: [] },
+      { place: 'consumer Taxes', events: 1, gaps: [] },
+    ]),
+  })
+})
+
+it("needs no grant for a consumer that takes none of the aggregate's events", async () => {
+  await publishEvent(thingNoted.create({ aggregateId: 'unwanted', data: { text: 'x' } }))
+  expect.soft(await run('history Thing/unwanted', 'Shop/Eraser')).toMatchObject({
+    complete: true,
+    events: [{ consumers: [] }],
+    hints: expect.arrayContaining([expect.stringContaining('Books')]),
+  })
+  expect(await run('erase Thing/unwanted --yes', 'Shop/Eraser')).toMatchObject({
+    code: 0,
+    nothingFound: false,
+    notChecked: notChecked('consumer Books', 'consumer.grantErase'),
+  })
+})
+
+it("succeeds after a change of source, although it cannot list one of the app's stacks", async () => {
+  await publish('renamed', 'old-shop')
+  expect(await run('erase Thing/renamed --yes', 'Shop/Eraser')).toMatchObject({
+    code: 0,
+    nothingFound: false,
+    notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
+  })
 })
 
 it('fails and keeps the row until its role can read that consumer', async () => {
@@ -102,9 +191,7 @@ it('needs no grant for that consumer if the aggregate has no event of its source
 
 it("fails and keeps the row while the consumer's undelivered queue has a message", async () => {
   const event = await publish('stuck')
-  const QueueUrl = cloud.physicalId('Billing/Outbox/Books/UndeliveredQueue')
-  const MessageBody = JSON.stringify(eventBridgeEvent(event, { source }))
-  await queues.send(new SendMessageCommand({ QueueUrl, MessageBody }))
+  await addMessage('Billing/Outbox/Books/UndeliveredQueue', eventBridgeEvent(event, { source }))
   expect.soft(await run('erase Thing/stuck --yes --undelivered')).toMatchObject({ code: 1 })
   expect(await run('recover Books --consumer-stack Billing --yes')).toMatchObject({ code: 0, sent: 1 })
   await cloud.clock.advance('2s')
@@ -139,16 +226,29 @@ it("keeps a row while the consumers cannot be listed, and then names the consume
   expect(await listDeadLetters()).not.toContain(event.eventId)
 })
 
-it("keeps a row while a consumer's stack cannot be listed, because that consumer may have lost its rule", async () => {
-  const event = await publish('no-rule')
-  await addDeadLetter(event)
+it('fails for a dead letter that names no aggregate only if the aggregate has a bare event', async () => {
+  const bare = await publishEvent(bareThing.create({ aggregateId: 'bare', data: { text: 'bare' } }))
+  await addDeadLetter(bare)
+  await publish('not-bare')
+  expect.soft(await run('erase Thing/bare --yes --undelivered')).toMatchObject({ code: 1, complete: false })
+  expect(await run('erase Thing/not-bare --yes')).toMatchObject({
+    code: 0,
+    notChecked: notChecked('consumer Books', 'names no aggregate'),
+  })
+})
+
+it('names a stack that it cannot list, where a later run finds the dead letter of a consumer without a rule', async () => {
+  const event = await publish('no-rule', 'taxes')
+  await addTaxLetter(event)
   const events = new EventBridge(cloud.clientConfig)
   onTestFinished(() => events.destroy())
-  const [EventBusName, Name] = cloud.physicalId('Billing/Outbox/Books/Rule').split('|')
+  const [EventBusName, Name] = cloud.physicalId('Billing/Taxes/Rule').split('|')
   await events.removeTargets({ EventBusName, Rule: Name, Ids: ['Target0'] })
   await events.deleteRule({ EventBusName, Name })
   const erase = 'erase Thing/no-rule --yes --undelivered'
-  expect(await run(erase, 'Shop/Eraser')).toMatchObject({ code: 1, complete: false })
-  expect(await run(erase)).toMatchObject({ code: 0, nothingFound: false })
-  expect(await listDeadLetters()).not.toContain(event.eventId)
+  expect(await run(erase, 'Shop/Eraser')).toMatchObject({
+    code: 0,
+    notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
+  })
+  expect(await run(erase)).toMatchObject({ notChecked: notChecked('consumer Taxes', event.eventId) })
 })
