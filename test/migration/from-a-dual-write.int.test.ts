@@ -5,6 +5,7 @@ import { DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dy
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { signIn } from '../../cli/test/commands/set-up.js'
+import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { sentMessages } from '../../local/cloud/recording/spy-log.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
@@ -62,7 +63,7 @@ it('no order or email is lost or doubled under load at any step of the guide, or
 
   await signIn(cloud)
   vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
-  vi.spyOn(systemClock, 'sleep').mockImplementation(async (time) => void (await cloud.clock.advance(time)))
+  waitInCloudTime(cloud)
   onTestFinished(() => void vi.restoreAllMocks())
 
   const outbox = async (...words: string[]) => {

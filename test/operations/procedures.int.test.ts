@@ -10,9 +10,9 @@ import {
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { CfnResource } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import { afterAll, expect, vi } from 'vitest'
+import { beforeEach, expect, vi } from 'vitest'
+import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
-import { systemClock } from '../../lib/util/clock.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { runAwsCli, type Stubs } from './aws-cli.js'
@@ -44,9 +44,7 @@ const setup = await setUpRunbook({
 const { cloud, writeOne, writeBroken, firingAlarms, validDetail, documents, lambda, tableName, outbox } =
   setup
 
-// `pause` and `resume` poll, so let each wait move the cloud's clock.
-const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
-afterAll(() => sleep.mockRestore())
+beforeEach(() => waitInCloudTime(cloud))
 
 function deployWith(path: string, property: string, value: unknown): Promise<void> {
   overrides.push([path, property, value])

@@ -3,13 +3,13 @@
 import { Lambda } from '@aws-sdk/client-lambda'
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { afterAll, beforeEach, expect, it, vi } from 'vitest'
-import { systemClock } from '../../../lib/util/clock.js'
+import { afterAll, beforeEach, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../test/support/events.js'
 import type { Finding } from '../../commands/doctor/check.js'
 import { addFunction, signIn } from './set-up.js'
+import { waitInCloudTime } from './skip-waits.js'
 
 const { cloud, write } = await setUpCliCloud({ monitoring: false }, (stack, outbox) => {
   const mail = outbox.addConsumer('Mail', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
@@ -21,10 +21,8 @@ const { cloud, write } = await setUpCliCloud({ monitoring: false }, (stack, outb
   }
 })
 const lambda = new Lambda(cloud.clientConfig)
-// The commands poll, so let each wait move the cloud's clock.
-const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
+beforeEach(() => waitInCloudTime(cloud))
 afterAll(() => {
-  sleep.mockRestore()
   lambda.destroy()
 })
 beforeEach(() => signIn(cloud, 'Shop/Operator'))

@@ -7,19 +7,19 @@ import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
 import { S3Archive } from '../../../lib/archive/s3-archive.js'
 import { storeDocumentClient } from '../../../lib/aws/clients.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { newFence } from '../../../lib/store/row.js'
-import { systemClock } from '../../../lib/util/clock.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../test/support/events.js'
 import { findsAggregatesWithSlashes } from './aggregates-with-slashes.js'
 import { addFunction, signIn } from './set-up.js'
+import { waitInCloudTime } from './skip-waits.js'
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
 afterAll(() => rm(folder, { recursive: true }))
@@ -92,9 +92,7 @@ it('a role with only `grantOperate` can use every command', async () => {
   expect(await run('replay', '--since', '1d', '--yes')).toMatch(/done: [1-9] sent/)
   expect(await run('replay', '--aggregate', 'Thing/done', '--to', 'Shipping', '--yes')).toContain('1 sent')
   expect(await run('replay', '--history')).toContain('done')
-  // The command polls EventBridge's replay, so let each wait move the cloud's clock instead of taking real time.
-  const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
-  onTestFinished(() => sleep.mockRestore())
+  waitInCloudTime(cloud)
   expect(await run('replay', '--from', 'event-bridge', '--since', '1d', '--until', '1m', '--yes')).toContain(
     'done',
   )

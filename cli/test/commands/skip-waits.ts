@@ -1,3 +1,4 @@
+import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../lib/util/clock.js'
 
@@ -13,4 +14,10 @@ export function skipWaits(now: () => number = Date.now): void {
   onTestFinished(() => {
     for (const spy of spies) spy.mockRestore()
   })
+}
+
+/** Until the test ends, a command that sleeps moves the cloud's clock, so what it polls for can happen. */
+export function waitInCloudTime({ clock }: LocalCloud): void {
+  const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => clock.advance(duration))
+  onTestFinished(() => sleep.mockRestore())
 }

@@ -5,6 +5,7 @@ import { SQS } from '@aws-sdk/client-sqs'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
 import { signIn } from '../../../cli/test/commands/set-up.js'
+import { waitInCloudTime } from '../../../cli/test/commands/skip-waits.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
@@ -47,7 +48,7 @@ afterAll(async () => {
 beforeEach(async () => {
   await signIn(cloud, 'Shop/OnCall')
   vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
-  vi.spyOn(systemClock, 'sleep').mockImplementation(async (time) => void (await cloud.clock.advance(time)))
+  waitInCloudTime(cloud)
 })
 
 /** The events that must take effect. */

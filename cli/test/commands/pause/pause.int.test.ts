@@ -6,12 +6,12 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { type CfnResource, Stack } from 'aws-cdk-lib'
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { systemClock } from '../../../../lib/util/clock.js'
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
 import { addFunction, signIn } from '../set-up.js'
+import { waitInCloudTime } from '../skip-waits.js'
 
 const { cloud, write, queues } = await setUpCliCloud(
   { customEventBus: true, monitoring: false },
@@ -38,10 +38,8 @@ const { cloud, write, queues } = await setUpCliCloud(
 )
 const lambda = new Lambda(cloud.clientConfig)
 const scheduler = new Scheduler(cloud.clientConfig)
-// The commands poll, so let each wait move the cloud's clock.
-const sleep = vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
+beforeEach(() => waitInCloudTime(cloud))
 afterAll(() => {
-  sleep.mockRestore()
   lambda.destroy()
   scheduler.destroy()
 })
