@@ -1,4 +1,6 @@
+import { metadataIn } from '../../../lib/event/detail.js'
 import type { AggregateName } from '../arguments.js'
+import { matchPatterns } from '../shared/aws/pattern-match.js'
 import type { ShownLetter } from '../shared/consumers/letter.js'
 import type { EventFacts } from '../shared/outcomes/outcome.js'
 import { SimilarNames } from './similar-names.js'
@@ -6,6 +8,11 @@ import { SimilarNames } from './similar-names.js'
 export interface PublishedEvent extends EventFacts {
   /** Milliseconds since the epoch. */
   readonly publishedAt: number
+}
+
+/** Without metadata, a consumer knows neither the event's ID nor its aggregate. */
+export function isBare({ detail }: PublishedEvent): boolean {
+  return metadataIn(detail)['eventId'] === undefined
 }
 
 export interface OtherCopy {
@@ -40,6 +47,11 @@ export class Notes {
 
   constructor(aggregate: AggregateName) {
     this.similar = new SimilarNames(aggregate)
+  }
+
+  /** The published events that a consumer's patterns do not rule out. */
+  listMatching(patterns: readonly unknown[]): PublishedEvent[] {
+    return [...this.published.values()].filter((event) => matchPatterns(patterns, event) !== 'no')
   }
 
   /** A place can be searched twice, so this ignores a repeat. */

@@ -1,10 +1,8 @@
 // A consumer's own queue. Receiving from it would use up tries, so its inbox has to tell what is still on its way.
 
-import { metadataIn } from '../../../lib/event/detail.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
-import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
 import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
@@ -14,7 +12,7 @@ import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
 import type { OutcomeKind } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
-import type { PublishedEvent } from './notes.js'
+import { isBare, type PublishedEvent } from './notes.js'
 import { type Erasure, type Finding, NOTHING, type Place, whyFailed } from './place.js'
 
 const DAY = 86_400_000
@@ -46,8 +44,8 @@ export function queuePlace(
       return notChecked(
         'a held copy can be found only through its event, and the table and the archive have none',
       )
-    const meant = [...notes.published.values()].filter((event) => matchPatterns(patterns, event) !== 'no')
-    const events = meant.filter(({ detail }) => metadataIn(detail)['eventId'] !== undefined)
+    const meant = notes.listMatching(patterns)
+    const events = meant.filter((event) => !isBare(event))
     if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
     if (events.length === 0) return NOTHING
     try {

@@ -3,11 +3,10 @@
 // Anything else is `not checked`. After a failure the events stay, because the next run needs that evidence.
 
 import { ENVIRONMENT, parseSources } from '../../../lib/environment.js'
-import { metadataIn } from '../../../lib/event/detail.js'
 import { matchPatterns } from '../shared/aws/pattern-match.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
-import type { PublishedEvent } from './notes.js'
+import { isBare, type PublishedEvent } from './notes.js'
 import { type Erasure, NOTHING, orGap, type Place } from './place.js'
 import { type Judge, whoseLetters } from './whose-letters.js'
 
@@ -18,7 +17,7 @@ export function unlistedPlace(
   createPlace: (judge: Judge) => Place,
 ): Place {
   const { aggregate, notes } = erasure
-  const taken = [...notes.published.values()].filter((event) => matchPatterns(patterns, event) !== 'no')
+  const taken = notes.listMatching(patterns)
   const canBeOurs = createLetterTest(erasure, patterns, taken)
   const byIdOnly = { aggregate, published: notes.published, sources: [], patterns: [] }
   let hasEvidence = taken.length > 0
@@ -60,7 +59,7 @@ function createLetterTest(
   const listed = parseSources(outbox.environment)
   const unlisted = listUnlistedSources(erasure, events)
   const takesUnlisted = unlisted.some((source) => matchPatterns(patterns, { source }) !== 'no')
-  const takesBareEvent = taken.some(({ detail }) => metadataIn(detail)['eventId'] === undefined)
+  const takesBareEvent = taken.some(isBare)
   // Events expire oldest first, and not before the retention has passed.
   const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds] ?? 0) * 1_000
   const hasAllSince = events.reduce(

@@ -20,6 +20,7 @@ interface Verdict {
   readonly doubts: readonly string[]
 }
 
+/** Decides which of a consumer's dead letters are the aggregate's. */
 export type Judge = (letters: readonly Letter[]) => Verdict
 
 const MAX_NAMED_LETTERS = 5

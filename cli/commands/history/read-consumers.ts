@@ -18,7 +18,8 @@ import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/o
 
 /**
  * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
- * A consumer of only unlisted sources may be another service's, so it counts only if it takes or holds one of the events.
+ * A consumer of only unlisted sources may be another service's, so it counts only if it takes one of the events,
+ * or has its dead letter.
  */
 export async function readConsumers(
   deployment: Deployment,
@@ -40,13 +41,13 @@ export async function readConsumers(
   )
   const consumers = await readAllEvidence(deployment, known, options)
   for (const consumer of await readAllEvidence(deployment, unlisted, options))
-    if (events.some((event) => takesOrHolds(consumer, event))) consumers.push(consumer)
+    if (events.some((event) => isRecipient(consumer, event))) consumers.push(consumer)
     else hints.push(...describeUnread(consumer))
   for (const gap of consumers.flatMap(describeUnread)) gaps.add(gap)
   return consumers
 }
 
-function takesOrHolds({ patterns, letters }: ConsumerEvidence, event: FoundEvent): boolean {
+function isRecipient({ patterns, letters }: ConsumerEvidence, event: FoundEvent): boolean {
   return matchPatterns(patterns, event) !== 'no' || letters.some(({ eventId }) => eventId === event.eventId)
 }
 
