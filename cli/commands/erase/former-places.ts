@@ -21,13 +21,13 @@ export async function formerPlaces(
   routes: readonly FullRoute[],
   consumers: readonly Consumer[],
 ): Promise<Place[]> {
-  const { options, clock, notes } = erasure
+  const { outbox, options, clock, notes } = erasure
   const search = { deployment, routes, consumers, options, now: clock.now() }
   const { leftovers, unread, cutAt } = await findLeftovers(search)
-  for (const { place, error } of unread)
+  for (const { place, stack = outbox.stack, error } of unread)
     notes.notChecked.push({
       place: `what deployments of ${place} left behind`,
-      why: whyFailed(error, erasure),
+      why: whyFailed(error, erasure, stack === outbox.stack ? 'outbox' : 'consumer'),
     })
   if (cutAt !== undefined)
     notes.notChecked.push({

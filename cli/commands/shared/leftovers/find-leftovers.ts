@@ -7,6 +7,7 @@ import { CliError } from '../../errors.js'
 import { findOwningStack, isNoStack } from '../aws/stack-contents.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
+import type { Unsearched } from '../deployment/consumer-stacks.js'
 import type { Deployment } from '../deployment/deployment.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
 import { NESTED_STACK, parseStackName, type Reach, type StackHistory } from '../deployment/stack-history.js'
@@ -31,7 +32,7 @@ export interface FoundLeftovers {
   readonly inUse: ReadonlySet<string>
   readonly stacks: readonly string[]
   /** What could not be searched, such as `stack Shop`. */
-  readonly unread: readonly { readonly place: string; readonly error: unknown }[]
+  readonly unread: readonly Unsearched[]
   /** Set if older events were not read. Milliseconds since the epoch. */
   readonly cutAt?: number
 }
@@ -96,14 +97,15 @@ async function readHistories(
   const { clients, outbox } = deployment
   if (outbox.stack === undefined) throw new CliError("Cannot find the stack's events. Use --stack <name>")
   const histories: StackHistory[] = []
-  const unread: { place: string; error: unknown }[] = []
+  const unread: Unsearched[] = []
   const tried = new Set<string>()
   const read = async (stack: string | undefined, isFormer = false): Promise<void> => {
     if (stack === undefined || tried.has(parseStackName(stack))) return
     tried.add(parseStackName(stack))
     const history = await deployment.history(stack, search).catch((error: unknown) => {
       // CloudFormation forgets a stack 90 days after its deletion.
-      if (!isFormer || !isNoStack(error)) unread.push({ place: `stack ${parseStackName(stack)}`, error })
+      if (!isFormer || !isNoStack(error))
+        unread.push({ place: `stack ${parseStackName(stack)}`, stack, error })
     })
     if (history === undefined) return
     histories.push(history)
