@@ -3,6 +3,7 @@
 // That needs Node, so a file that the console's page imports cannot use this one.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
+import type { AggregateName } from './arguments.js'
 import type { ConsumerOptions, OperateOptions } from './options.js'
 import { shellWord } from './text.js'
 
@@ -82,6 +83,11 @@ export function inlineCommand(words: string, target?: ConsumerOptions): string {
 /** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */
 export function eventIdWords(eventId: string): string {
   return `${eventId.startsWith('-') ? '-- ' : ''}${shellWord(eventId)}`
+}
+
+/** An aggregate as one of a command's words. */
+export function aggregateWord({ aggregateType, aggregateId }: AggregateName): string {
+  return shellWord(`${aggregateType.replaceAll('/', '%2F')}/${aggregateId}`)
 }
 
 function outboxFlags(target: OperateOptions): Flag[] {

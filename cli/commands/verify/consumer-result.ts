@@ -1,6 +1,6 @@
 // Turns what was found about one consumer into its part of the command's answer.
 
-import { eventIdWords, outboxCommand } from '../printed-command.js'
+import { aggregateWord, eventIdWords, outboxCommand } from '../printed-command.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import { shellWord } from '../text.js'
 import type { CheckedConsumer, UncheckedConsumer } from './checked-consumers.js'
@@ -85,7 +85,7 @@ function replayCommand(checked: CheckedConsumer, { from, to }: Span, type: strin
 }
 
 export function dropCommand(checked: CheckedConsumer, event: CheckedEvent): string {
-  const aggregate = shellWord(`${event.aggregateType.replaceAll('/', '%2F')}/${event.aggregateId}`)
+  const aggregate = aggregateWord(event)
   const [id, flags] = [
     eventIdWords(event.eventId),
     `--consumer ${nameConsumer(checked)} --aggregate ${aggregate}`,

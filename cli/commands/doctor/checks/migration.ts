@@ -3,12 +3,12 @@
 import type { Rule } from '@aws-sdk/client-eventbridge'
 import { parseSources } from '../../../../lib/environment.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
-import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import { parseJson } from '../../../../lib/util/json.js'
 import { inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
-import { mayTakeSources } from '../../shared/deployment/sources.js'
+import { listPatternSources, mayTakeSources } from '../../shared/deployment/sources.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
 import { checkUndelivered } from './subscribers.js'
 
@@ -116,7 +116,5 @@ function receivesEvents(rule: Rule): boolean {
 }
 
 function sourcesOf({ EventPattern }: Rule): string[] | undefined {
-  const pattern = parseJson(EventPattern)
-  const sources = isPlainObject(pattern) ? pattern['source'] : undefined
-  return Array.isArray(sources) && sources.every((source) => typeof source === 'string') ? sources : undefined
+  return listPatternSources([parseJson(EventPattern)])
 }

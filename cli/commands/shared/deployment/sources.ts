@@ -21,6 +21,13 @@ export function listDefaultNames(deployed: readonly (readonly string[])[]): stri
 
 /** True only if the pattern rules out every other source. */
 export function takesOnlySources(pattern: unknown, sources: readonly string[]): boolean {
-  const taken = isPlainObject(pattern) ? pattern['source'] : undefined
-  return Array.isArray(taken) && taken.every((source) => sources.includes(source))
+  return listPatternSources([pattern])?.every((source) => sources.includes(source)) ?? false
+}
+
+/** The sources that these patterns take. Undefined unless each pattern lists exact values. */
+export function listPatternSources(patterns: readonly unknown[]): string[] | undefined {
+  const taken = patterns.flatMap((pattern): unknown[] =>
+    isPlainObject(pattern) && Array.isArray(pattern['source']) ? pattern['source'] : [undefined],
+  )
+  return taken.every((source) => typeof source === 'string') ? [...new Set(taken)] : undefined
 }
