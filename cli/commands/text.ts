@@ -89,3 +89,11 @@ export function fieldLines(fields: readonly (readonly [name: string, value: stri
 export function isoTime(at: number): string | null {
   return Number.isNaN(at) ? null : new Date(at).toISOString()
 }
+
+const MAX_LISTED = 5
+
+/** For example `a, b, c, d, e and 2 more`. */
+export function listFirst(names: readonly string[]): string {
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : ''
+  return `${names.slice(0, MAX_LISTED).join(', ')}${more}`
+}

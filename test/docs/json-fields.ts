@@ -10,6 +10,7 @@ const DOCUMENT = 'the document'
 
 /** The fields that the docs may mark with `?`. A run need not have them, so the compiler checks their names. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
+  erase: ['otherConsumers'],
   status: ['customBus', 'leftBehind', 'notSearched', 'foreignConsumers'] satisfies (keyof Status)[],
   doctor: ['mend', 'isWarning', 'leftover'] satisfies (keyof Finding)[],
   history: ['isIgnored'] satisfies (keyof ConsumerOutcome)[],

@@ -4,8 +4,8 @@ import type { Consumer } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
-import { findForeignOnBus } from '../shared/deployment/foreign-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
+import { findOtherConsumers, type OtherRoute } from '../shared/deployment/other-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import {
   findUnlistedConsumers,
@@ -13,14 +13,15 @@ import {
   withRowSources,
 } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { lettersPlace, unreadPlace } from './letters-place.js'
+import { judgeBySource, lettersPlace, unreadPlace } from './letters-place.js'
+import { createOtherPlaces, type OtherPlaces } from './other-consumer-places.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
-import { keepUnlistedEvents, unlistedPlace } from './unlisted-place.js'
+import { findConsumerFlags, keepUnlistedEvents, unlistedPlace } from './unlisted-place.js'
 import type { Judge } from './whose-letters.js'
 
-interface ConsumerPlaces {
+interface ConsumerPlaces extends Pick<OtherPlaces, 'countUnsearched'> {
   readonly letters: readonly Place[]
   /** The consumers of other sources, found through the aggregate's events or the app's stacks. */
   readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'consumers'>
@@ -37,41 +38,36 @@ export async function consumerPlaces(
   feedback: Feedback,
 ): Promise<ConsumerPlaces> {
   const sources = listUnlistedSources(deployment, [...erasure.notes.published.values()])
-  let found: Routes
-  try {
-    found = await findRoutes(erasure, deployment, sources)
-  } catch (error) {
-    const letters = [unreadPlace('consumers', whyFailed(error, erasure), ...keepUnlistedEvents(erasure))]
-    return { letters, unlisted: { letters: [], consumers: [] }, queues: [], routes: [], consumers: [] }
-  }
+  const gaps: string[] = []
+  const found = await findRoutes(erasure, deployment, sources).catch((error: unknown): Routes => {
+    gaps.push(whyFailed(error, erasure))
+    const none = { routes: [], unread: [] }
+    return { listed: none, unlisted: none, other: none }
+  })
+  // A route that could not be read may take only unlisted sources.
+  if (gaps.length + found.listed.unread.length > 0) gaps.push(...keepUnlistedEvents(erasure))
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
   const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
-  const foreign = await createPlaces(erasure, deployment, found.foreign, feedback)
-  // A route that could not be read may take only unlisted sources.
-  const kept = found.listed.unread.length > 0 ? keepUnlistedEvents(erasure) : []
+  const unlistedLetters = await createUnlistedPlaces(erasure, deployment, unlisted.letters)
+  const other = await createOtherPlaces(erasure, deployment, found.other)
   return {
     letters: [
-      ...listed.letters.map(({ create }) => create()),
-      ...kept.map((gap) => unreadPlace('consumers', gap)),
+      ...listed.letters.map(({ createPlace }) => createPlace()),
+      ...(gaps.length > 0 ? [unreadPlace('consumers', ...gaps)] : []),
     ],
     consumers: listed.consumers,
     routes: found.listed.routes,
-    unlisted: {
-      letters: [
-        ...unlisted.letters.map(({ patterns, create }) => unlistedPlace(erasure, patterns, create)),
-        ...foreign.letters.map(({ create }) => unlistedPlace(erasure, [], create)),
-      ],
-      consumers: unlisted.consumers,
-    },
+    unlisted: { letters: [...unlistedLetters, ...other.letters], consumers: unlisted.consumers },
     queues: [...listed.queues, ...unlisted.queues],
+    countUnsearched: other.countUnsearched,
   }
 }
 
 interface Routes {
   readonly listed: FoundConsumers<FullRoute>
+  /** They take no listed source, but that of one of the aggregate's events. */
   readonly unlisted: FoundConsumers<FullRoute>
-  /** They take none of the events' sources. But a dead letter outlives its row, which may have had another. */
-  readonly foreign: FoundConsumers<FullRoute>
+  readonly other: FoundConsumers<OtherRoute>
 }
 
 async function findRoutes(
@@ -90,14 +86,14 @@ async function findRoutes(
     routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
     unread,
   })
-  const foreign = await findForeignOnBus(deployment, known, unlisted)
-  return { listed: await readAll(known), unlisted: await readAll(unlisted), foreign: await readAll(foreign) }
+  const other = await findOtherConsumers(deployment, known, unlisted)
+  return { listed: await readAll(known), unlisted: await readAll(unlisted), other }
 }
 
-interface ConsumerLetters {
+interface ConsumerLetters extends Pick<Consumer, 'name' | 'functionName'> {
   /** A pattern that could not be read is undefined. */
   readonly patterns: readonly unknown[]
-  readonly create: (judge?: Judge) => Place
+  readonly createPlace: (judge?: Judge) => Place
 }
 
 async function createPlaces(
@@ -114,15 +110,16 @@ async function createPlaces(
   const consumers: Consumer[] = []
   const addUnread = (name: string, patterns: readonly unknown[], error: unknown): void => {
     const why = whyFailed(error, erasure, 'consumer')
-    letters.push({ patterns, create: () => unreadPlace(`consumer ${name}`, why) })
+    letters.push({ name, patterns, createPlace: () => unreadPlace(`consumer ${name}`, why) })
   }
   for (const route of routes)
     try {
       const consumer = await deployment.consumer(route)
       consumers.push(consumer)
       letters.push({
+        ...consumer,
         patterns: route.patterns,
-        create: (judge) => lettersPlace(erasure, route, consumer, judge),
+        createPlace: (judge = judgeBySource(erasure, route)) => lettersPlace(erasure, route, consumer, judge),
       })
       const subscription = async (): Promise<Subscription | undefined> =>
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
@@ -132,4 +129,23 @@ async function createPlaces(
     }
   for (const { name, error } of unread) addUnread(name, [undefined], error)
   return { letters, queues, consumers }
+}
+
+async function createUnlistedPlaces(
+  erasure: Erasure,
+  deployment: Deployment,
+  consumers: readonly ConsumerLetters[],
+): Promise<Place[]> {
+  const { notes } = erasure
+  const places: Place[] = []
+  for (const consumer of consumers)
+    places.push(
+      unlistedPlace(erasure, {
+        ...consumer,
+        flags: await findConsumerFlags(deployment, consumer),
+        taken: notes.listMatching(consumer.patterns),
+        onUnsearched: (why) => notes.addNotChecked(`consumer ${consumer.name}`, why),
+      }),
+    )
+  return places
 }

@@ -6,6 +6,7 @@ import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
 import { type NotChecked, Notes, type OtherCopy } from './notes.js'
+import type { UnsearchedConsumer } from './other-consumer-places.js'
 import { otherCopies } from './other-copies.js'
 import { noticesPlace, tablePlace } from './outbox-places.js'
 import { type Erasure, type Finding, type Outcome, orGap, type Place } from './place.js'
@@ -18,6 +19,8 @@ export interface ErasePlan {
   readonly found: readonly Named<Finding>[]
   readonly copies: readonly OtherCopy[]
   readonly notChecked: readonly NotChecked[]
+  readonly otherConsumers: readonly UnsearchedConsumer[]
+  readonly consumersToCheck: ReadonlySet<string>
   /** If the name has no events: the aggregates that it may mean. Nothing is erased then. */
   readonly similar: readonly AggregateName[]
   /** Whether events that may not be delivered were found, and if so, whether `--undelivered` allows erasing them. */
@@ -46,7 +49,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
       for (const place of archives) findings.set(place, await orGap(erasure, place.find()))
 
       const deployment = createDeployment(clients, outbox)
-      const { letters, unlisted, queues, routes, consumers } = await consumerPlaces(
+      const { letters, unlisted, queues, routes, consumers, countUnsearched } = await consumerPlaces(
         erasure,
         deployment,
         feedback,
@@ -68,6 +71,8 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         found,
         copies: await otherCopies(erasure, [...consumers, ...unlisted.consumers]),
         notChecked: notes.notChecked,
+        otherConsumers: await countUnsearched(),
+        consumersToCheck: notes.consumersToCheck,
         similar: isUnknown ? notes.similar.found : [],
         undelivered: found.some((one) => one.undelivered.length > 0) ? verdict : 'none',
       }

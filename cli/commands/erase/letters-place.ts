@@ -21,13 +21,11 @@ export function unreadPlace(name: string, ...gaps: string[]): Place {
   return { name, find: outcome, erase: outcome }
 }
 
-type LettersRoute = Pick<FullRoute, 'undeliveredArns' | 'unsourced'>
-
 export function lettersPlace(
   erasure: Erasure,
-  route: LettersRoute,
+  route: Pick<FullRoute, 'undeliveredArns'>,
   consumer: Consumer,
-  judge: Judge = judgeBySource(erasure, route),
+  judge: Judge,
 ): Place {
   const { clients, options, clock, notes } = erasure
   const source = new DeadLetters(clients, consumer, options, clock)
@@ -68,7 +66,10 @@ export function lettersPlace(
 }
 
 /** For a consumer of the outbox's sources. Its letters can also show that the user meant a similar name. */
-function judgeBySource({ aggregate, outbox, notes }: Erasure, { unsourced }: LettersRoute): Judge {
+export function judgeBySource(
+  { aggregate, outbox, notes }: Erasure,
+  { unsourced }: Pick<FullRoute, 'unsourced'>,
+): Judge {
   const sources = parseSources(outbox.environment)
   return (letters) => {
     for (const { writtenFor } of letters) if (writtenFor !== undefined) notes.similar.note(writtenFor)

@@ -1,5 +1,6 @@
 import type { Printer, Report } from '../operation.js'
-import { printable, shellWord, textTable } from '../text.js'
+import { aggregateWord } from '../printed-command.js'
+import { listFirst, printable, shellWord, textTable } from '../text.js'
 import type { ErasePlan, Named } from './erase.js'
 import type { Finding, Outcome } from './place.js'
 
@@ -24,7 +25,7 @@ export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
 }
 
 function report(plan: ErasePlan, places: readonly Named<Outcome>[], dryRun: boolean): Report {
-  const { outbox, aggregate, found, copies, notChecked, similar } = plan
+  const { outbox, aggregate, found, copies, notChecked, otherConsumers, similar } = plan
   const complete = similar.length === 0 && places.every(({ gaps }) => gaps.length === 0)
   const nothingFound = [...found, ...places].every(({ events }) => events === 0)
   const rows = copies.map(({ place, holds, expires }) => [place, holds, expires])
@@ -39,14 +40,16 @@ function report(plan: ErasePlan, places: readonly Named<Outcome>[], dryRun: bool
       places,
       notChecked,
       otherCopies: copies,
+      ...(otherConsumers.length > 0 && { otherConsumers }),
     },
     lines: [
       ...placeLines(dryRun ? 'FOUND' : 'ERASED', places),
       ...notCheckedLines(plan),
+      ...otherConsumerLines(plan),
       '',
       ...textTable(['NOT ERASED', 'MAY HOLD', 'EXPIRES'], rows),
       '',
-      printable(summary(plan, places, { dryRun, complete })),
+      printable(summary(plan, places, { dryRun, complete }) + reminder(plan)),
     ],
     isFailed: !complete,
   }
@@ -69,15 +72,37 @@ function notCheckedLines({ notChecked }: ErasePlan): string[] {
   return notChecked.map(({ place, why }) => printable(`not checked  ${place}: ${why}`))
 }
 
+function otherConsumerLines({ otherConsumers }: ErasePlan): string[] {
+  if (otherConsumers.length === 0) return []
+  const rows = otherConsumers.map(({ name, sources, dead, undelivered }) =>
+    [name, sources?.join(', '), dead, undelivered].map((cell) => String(cell ?? 'unknown')),
+  )
+  return [
+    '',
+    'These consumers were not searched in full. They matter only if this outbox has ever published under their sources.',
+    ...textTable(['CONSUMER', 'SOURCES', 'DEAD', 'UNDELIVERED'], rows),
+    ...otherConsumers.flatMap(({ name, command }) =>
+      command ? printable(`To search ${name}: ${command}`) : [],
+    ),
+  ]
+}
+
+/** Without it, the last line would suggest that nothing is left to do. */
+function reminder({ consumersToCheck, otherConsumers }: ErasePlan): string {
+  const notEmpty = otherConsumers.filter(({ dead, undelivered }) => dead !== 0 || undelivered !== 0)
+  const names = [...new Set([...consumersToCheck, ...notEmpty.map(({ name }) => name)])]
+  return names.length === 0
+    ? ''
+    : ` If this outbox has ever used a source that it does not list now, also check ${listFirst(names)}.`
+}
+
 function summary(
   { aggregate, similar }: ErasePlan,
   places: readonly Outcome[],
   { dryRun, complete }: { readonly dryRun: boolean; readonly complete: boolean },
 ): string {
   const name = `${aggregate.aggregateType}/${aggregate.aggregateId}`
-  const meant = similar.map((one) =>
-    shellWord(`${one.aggregateType.replaceAll('/', '%2F')}/${one.aggregateId}`),
-  )
+  const meant = similar.map(aggregateWord)
   const orDone = places.every(({ gaps }) => gaps.length === 0) ? ' If not, you are done.' : ''
   if (meant.length > 0)
     return `Found no events of ${shellWord(name)}, so nothing was erased. Did you mean ${meant.join(' or ')}?${orDone}`

@@ -1,31 +1,44 @@
 // The dead letters of a consumer that takes none of the outbox's listed sources. It may be another service's, so it can fail
-// the erasure only on evidence: its pattern takes one of the aggregate's events, or one of its letters can be such an event.
-// Anything else is `not checked`. After a failure the events stay, because the next run needs that evidence.
+// the erasure only on evidence: its pattern takes one of the aggregate's events, or one of its letters is from this outbox.
+// After a failure the events stay, because the next run needs that evidence.
 
-import { ENVIRONMENT, parseSources } from '../../../lib/environment.js'
-import { matchPatterns } from '../shared/aws/pattern-match.js'
+import { parseSources } from '../../../lib/environment.js'
+import { eventIdWords, inlineCommand } from '../printed-command.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
+import { parseStackName } from '../shared/deployment/stack-history.js'
+import { listFirst, shellWord } from '../text.js'
 import { isBare, type PublishedEvent } from './notes.js'
 import { type Erasure, NOTHING, orGap, type Place } from './place.js'
-import { type Judge, whoseLetters } from './whose-letters.js'
+import { isSameAggregate, type Judge } from './whose-letters.js'
+
+interface UnlistedConsumer {
+  readonly name: string
+  /** With these flags, another command finds the consumer. */
+  readonly flags: string
+  /** The aggregate's events that the consumer is known to take. */
+  readonly taken: readonly PublishedEvent[]
+  readonly createPlace: (judge: Judge) => Place
+  /** Called for a part that was not searched, if nothing suggests that the aggregate's events are there. */
+  readonly onUnsearched: (why: string) => void
+}
 
 /** Erase this place before the table and the archive, because it decides whether their events stay. */
-export function unlistedPlace(
-  erasure: Erasure,
-  patterns: readonly unknown[],
-  createPlace: (judge: Judge) => Place,
-): Place {
-  const { aggregate, notes } = erasure
-  const taken = notes.listMatching(patterns)
-  const canBeOurs = createLetterTest(erasure, patterns, taken)
-  const byIdOnly = { aggregate, published: notes.published, sources: [], patterns: [] }
+export function unlistedPlace(erasure: Erasure, consumer: UnlistedConsumer): Place {
+  const { notes } = erasure
+  const { name, flags, taken, createPlace, onUnsearched } = consumer
+  const classify = createClassifier(erasure, taken)
   let hasEvidence = taken.length > 0
   const place: Place = createPlace((letters) => {
-    const others = letters.filter((letter) => !canBeOurs(letter))
-    for (const doubt of whoseLetters(others, byIdOnly).doubts)
-      notes.addNotChecked(place.name, `${doubt}, unless another service sent it`)
-    const verdict = whoseLetters(letters.filter(canBeOurs), byIdOnly)
+    const select = (kind: LetterKind): Letter[] => letters.filter((letter) => classify(letter) === kind)
+    for (const why of describeLetters(select('sameName'), flags)) {
+      notes.addNotChecked(place.name, why)
+      notes.consumersToCheck.add(name)
+    }
+    if (select('unnamed').length > 0) onUnsearched('it has a dead letter that names no aggregate')
+    const verdict = { ours: select('ours'), doubts: describeLetters(select('likely'), flags) }
     hasEvidence ||= verdict.ours.length + verdict.doubts.length > 0
     return verdict
   })
@@ -37,7 +50,7 @@ export function unlistedPlace(
     find: async () => {
       const finding = { ...NOTHING, ...(await orGap(erasure, place.find())) }
       if (hasEvidence) return finding
-      for (const gap of finding.gaps) notes.addNotChecked(place.name, gap)
+      for (const gap of finding.gaps) onUnsearched(gap)
       return NOTHING
     },
     erase: async (feedback) => {
@@ -48,31 +61,46 @@ export function unlistedPlace(
   }
 }
 
-/** Whether this outbox can have published a letter's event, supposing that the letter is about the aggregate. */
-function createLetterTest(
-  erasure: Erasure,
-  patterns: readonly unknown[],
+/**
+ * - `ours`: the table or the archive has the letter's event.
+ * - `likely`: the letter has a listed source, or can be one of the aggregate's bare events.
+ * - `sameName`: only the aggregate's name matches, and another service can use that name too.
+ * - `unnamed`: the letter names no aggregate.
+ */
+type LetterKind = 'ours' | 'likely' | 'sameName' | 'unnamed' | 'unrelated'
+
+function createClassifier(
+  { aggregate, outbox, notes }: Erasure,
   taken: readonly PublishedEvent[],
-): (letter: Letter) => boolean {
-  const { outbox, notes, clock } = erasure
-  const events = [...notes.published.values()]
+): (letter: Letter) => LetterKind {
   const listed = parseSources(outbox.environment)
-  const unlisted = listUnlistedSources(erasure, events)
-  const takesUnlisted = unlisted.some((source) => matchPatterns(patterns, { source }) !== 'no')
   const takesBareEvent = taken.some(isBare)
-  // Events expire oldest first, and not before the retention has passed.
-  const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds] ?? 0) * 1_000
-  const hasAllSince = events.reduce(
-    (since, { publishedAt }) => Math.min(publishedAt, since),
-    clock.now() - retention,
-  )
   return ({ shown, source, writtenFor }) => {
-    if (notes.published.has(letterId(shown))) return true
-    if (writtenFor === undefined) return takesBareEvent
-    if (source !== undefined && listed.includes(source)) return true
-    if (Date.parse(shown.occurredAt ?? '') >= hasAllSince) return false
-    return source === undefined ? takesUnlisted : unlisted.includes(source)
+    const isPublished = notes.published.has(letterId(shown))
+    if (writtenFor === undefined) return isPublished || takesBareEvent ? 'likely' : 'unnamed'
+    if (!isSameAggregate(writtenFor, aggregate)) return 'unrelated'
+    if (isPublished) return 'ours'
+    return source !== undefined && listed.includes(source) ? 'likely' : 'sameName'
   }
+}
+
+/** One line for the user, if there are letters. */
+function describeLetters(letters: readonly Letter[], flags: string): string[] {
+  const ids = letters.map(({ shown }) => letterId(shown))
+  if (ids[0] === undefined) return []
+  const show = inlineCommand(`show ${flags} ${eventIdWords(ids[0])}`)
+  return [
+    `these dead letters may be the aggregate's: ${listFirst(ids)}. Look at each with ${show}, and drop it only if this outbox sent it`,
+  ]
+}
+
+/** The flags with which a command finds a consumer of other sources. Never throws. */
+export async function findConsumerFlags(
+  { owningStack }: Deployment,
+  { name, functionName }: Pick<Consumer, 'name' | 'functionName'>,
+): Promise<string> {
+  const stack = functionName && (await owningStack(functionName).catch(() => undefined))
+  return `--consumer ${shellWord(name)} --consumer-stack ${stack ? parseStackName(stack) : '<name>'}`
 }
 
 /** Leaves the rows and archive lines of unlisted sources to the next run, and returns the gaps that say so. */

@@ -2,6 +2,7 @@ import { groupBy } from '../../../lib/util/collections.js'
 import type { AggregateName } from '../arguments.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { takesOnlySources } from '../shared/deployment/sources.js'
+import { listFirst } from '../text.js'
 
 interface Wanted {
   readonly aggregate: AggregateName
@@ -23,8 +24,6 @@ interface Verdict {
 /** Decides which of a consumer's dead letters are the aggregate's. */
 export type Judge = (letters: readonly Letter[]) => Verdict
 
-const MAX_NAMED_LETTERS = 5
-
 /**
  * Never guesses. A consumer's own rule can match several sources, and another service may have an aggregate of the same
  * name. So a letter without a source, from a rule that passes only `$.detail`, is ours only if such a rule is known, and none
@@ -41,20 +40,19 @@ export function whoseLetters(
     const { writtenFor, source } = letter
     const id = letterId(letter.shown)
     if (writtenFor === undefined) doubtful.push({ id, why: 'it names no aggregate' })
-    else if (!isSame(writtenFor, aggregate)) continue
+    else if (!isSameAggregate(writtenFor, aggregate)) continue
     else if (published.has(id) || (source === undefined ? isCertain : sources.includes(source)))
       ours.push(letter)
     else doubtful.push({ id, why: `its source is ${source ?? 'unknown'}` })
   }
-  const doubts = [...groupBy(doubtful, ({ why }) => why)].map(([why, some]) => {
-    const ids = some.slice(0, MAX_NAMED_LETTERS).map(({ id }) => id)
-    const more = some.length > ids.length ? ` and ${some.length - ids.length} more` : ''
-    return `a dead letter is left if ${why}. Redrive or drop ${ids.join(', ')}${more}`
-  })
+  const doubts = [...groupBy(doubtful, ({ why }) => why)].map(
+    ([why, some]) =>
+      `a dead letter is left if ${why}. Redrive or drop ${listFirst(some.map(({ id }) => id))}`,
+  )
   return { ours, doubts }
 }
 
 /** The type and the ID are compared separately. As one text, `a/b` with `c` would equal `a` with `b/c`. */
-function isSame(a: AggregateName, b: AggregateName): boolean {
+export function isSameAggregate(a: AggregateName, b: AggregateName): boolean {
   return a.aggregateType === b.aggregateType && a.aggregateId === b.aggregateId
 }

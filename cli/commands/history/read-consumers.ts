@@ -10,8 +10,13 @@ import {
   explainUnsearched,
   findProvenConsumers,
 } from '../shared/deployment/find-consumers.js'
-import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
-import { findUnlistedConsumers, listUnlistedSources } from '../shared/deployment/row-sources.js'
+import { findOtherConsumers } from '../shared/deployment/other-consumers.js'
+import { CONCURRENT_CONSUMERS, type FoundConsumers } from '../shared/deployment/routes.js'
+import {
+  findUnlistedConsumers,
+  listUnlistedSources,
+  withRowSources,
+} from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { AggregateSearch, FoundEvent } from '../shared/events/find-events.js'
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
@@ -25,12 +30,13 @@ export async function readConsumers(
   deployment: Deployment,
   events: readonly FoundEvent[],
   options: AggregateSearch,
+  now: number,
   gaps: Set<string>,
   hints: string[],
 ): Promise<ConsumerEvidence[]> {
-  const addSearchGap = (error: unknown): Pick<ConsumerSearch, 'routes' | 'unread' | 'unsearched'> => {
+  const addSearchGap = (error: unknown): Omit<ConsumerSearch, 'constructs'> => {
     gaps.add(`Cannot list the consumers: ${explainReadError(error, options, 'outbox.grantOperate')}.`)
-    return { routes: [], unread: [], unsearched: [] }
+    return { routes: [], unread: [], unsearched: [], stacks: [] }
   }
   const known = await findProvenConsumers(deployment, {}, 'brief').catch(addSearchGap)
   for (const { place, why } of known.unsearched.map((failure) => explainUnsearched(failure, options)))
@@ -40,11 +46,27 @@ export async function readConsumers(
     addSearchGap,
   )
   const consumers = await readAllEvidence(deployment, known, options)
-  for (const consumer of await readAllEvidence(deployment, unlisted, options))
+  const candidates = await readAllEvidence(deployment, unlisted, options)
+  const widened = withRowSources(deployment, sources)
+  for (const consumer of await withDeployedPatterns(widened, candidates, events, now, hints))
     if (events.some((event) => isRecipient(consumer, event))) consumers.push(consumer)
     else hints.push(...describeUnread(consumer))
   for (const gap of consumers.flatMap(describeUnread)) gaps.add(gap)
+  // If the bus cannot be read, there is a gap already.
+  if (events.length === 0)
+    hints.push(
+      ...(await findOtherConsumers(deployment, known, unlisted, 'brief').then(describeOthers, () => [])),
+    )
   return consumers
+}
+
+function describeOthers({ routes, unread }: FoundConsumers): string[] {
+  const names = [...routes, ...unread].map(({ name }) => name)
+  return names.length === 0
+    ? []
+    : [
+        `Did not search the consumers of other sources: ${names.join(', ')}. They matter only if this outbox has ever published under those.`,
+      ]
 }
 
 function isRecipient({ patterns, letters }: ConsumerEvidence, event: FoundEvent): boolean {

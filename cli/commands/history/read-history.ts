@@ -55,6 +55,7 @@ export async function readHistory(
     deployment,
     [...table.events, ...archive.events],
     options,
+    now,
     gaps,
     hints,
   )

@@ -103,7 +103,8 @@ export async function readConsumers(
   return [...read, ...unknown.map((status) => ({ status, consumer: null }))]
 }
 
-async function readConsumer(
+/** Counts without receiving any message. Never throws. */
+export async function readConsumer(
   account: Account,
   route: ConsumerRoute,
   options: OperateOptions,

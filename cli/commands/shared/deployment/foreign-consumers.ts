@@ -9,7 +9,6 @@ import type { StackOptions } from './consumer-stacks.js'
 import {
   describeRoutes,
   findConsumersInStack,
-  type ListedConsumer,
   listStackTree,
   readDeployedRoute,
   type StackRoute,
@@ -20,7 +19,7 @@ import type { FoundConsumers } from './routes.js'
 import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
 import { findQueueInStack, MAPPING } from './stack-consumers.js'
 import type { Reach } from './stack-history.js'
-import { hasRoute, mayHaveBeenOnBus } from './unconnected-consumers.js'
+import { hasRoute } from './unconnected-consumers.js'
 
 /**
  * The consumers in the outbox's stack that the search did not count as the outbox's. A consumer inside another outbox's
@@ -32,53 +31,21 @@ export function findForeignConsumers(
   options: StackOptions,
   reach: Reach['reach'] = { stateAt: systemClock.now() },
 ): Promise<FoundConsumers<StackRoute>> {
-  const stacks = search.stacks.filter(
-    ({ name }) => name === deployment.outbox.stack || name === options.stack,
-  )
-  return describeRoutes(deployment, listForeign(deployment, { ...search, stacks }, reach))
-}
-
-/**
- * The foreign consumers on the outbox's bus, in all stacks that are tied to the outbox. It may have sent them events
- * under a source that it does not list.
- *
- * @throws the SDK's error
- */
-export async function findForeignOnBus(
-  deployment: Deployment,
-  search: ConsumerSearch,
-  except: FoundConsumers,
-): Promise<FoundConsumers<StackRoute>> {
-  const stacks = search.stacks.filter(({ relation }) => relation !== 'possible')
-  const onBus: ListedConsumer[] = []
-  for (const listed of listForeign(deployment, { ...search, stacks }, { stateAt: systemClock.now() }))
-    if (!hasRoute(except, listed.construct) && (await mayHaveBeenOnBus(deployment, listed.construct)))
-      onBus.push(listed)
-  return describeRoutes(deployment, onBus)
-}
-
-function listForeign(
-  { outbox }: Deployment,
-  search: ConsumerSearch,
-  reach: Reach['reach'],
-): (ListedConsumer & { readonly construct: ConsumerConstruct })[] {
+  const { outbox } = deployment
   const ownQueues = search.constructs.flatMap(({ undeliveredQueueNames }) => undeliveredQueueNames)
   const isForeign = (construct: ConsumerConstruct): boolean =>
     construct.parent !== 'another outbox' &&
     !hasRoute(search, construct) &&
     !construct.undeliveredQueueNames.some((queue) => ownQueues.includes(queue))
-  return search.stacks
+  const listed = search.stacks
+    .filter(({ name }) => name === outbox.stack || name === options.stack)
     .flatMap(({ contents }) => contents)
     .flatMap((stack) =>
       listConsumerConstructs(stack, outbox)
         .filter(isForeign)
-        .map((construct) => ({
-          ...construct.parts,
-          construct,
-          stack,
-          reach: { now: systemClock.now(), reach },
-        })),
+        .map(({ parts }) => ({ ...parts, stack, reach: { now: systemClock.now(), reach } })),
     )
+  return describeRoutes(deployment, listed)
 }
 
 /**

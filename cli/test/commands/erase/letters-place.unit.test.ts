@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { lettersPlace } from '../../../commands/erase/letters-place.js'
+import { judgeBySource, lettersPlace } from '../../../commands/erase/letters-place.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
@@ -23,8 +23,9 @@ function setUp(owners: readonly string[]) {
     }
     const place = lettersPlace(
       erasure,
-      { undeliveredArns: [], unsourced: [{ source: ['shop'] }] },
+      { undeliveredArns: [] },
       source.consumer,
+      judgeBySource(erasure, { unsourced: [{ source: ['shop'] }] }),
     )
     await place.find()
     return place.erase(UNATTENDED)

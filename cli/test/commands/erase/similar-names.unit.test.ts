@@ -37,6 +37,8 @@ it.each([
     found: [{ place: 'table', events: 0, undelivered: [], gaps }],
     copies: [],
     notChecked: [],
+    otherConsumers: [],
+    consumersToCheck: new Set<string>(),
     similar: [customer('7 ')],
     undelivered: 'none',
   })

@@ -110,13 +110,23 @@ it("erases its own dead letter, and leaves the other outbox's", async () => {
   expect([left.includes(ours.eventId), left.includes(theirs.eventId)]).toEqual([false, true])
 })
 
-it('fails for a dead letter that is so old that its row may have expired', async () => {
+it('only names an old dead letter too, because its age does not show who sent it', async () => {
   const old = createOldEvent('old')
   await addDeadLetter(old)
   await publishEvent(thingNoted.create({ aggregateId: 'old', data: { text: 'x' } }))
-  const { code, places } = await run('erase Thing/old --yes --undelivered')
-  expect([code, JSON.stringify(places)]).toEqual([1, expect.stringContaining(old.eventId)])
+  expect(await run('erase Thing/old --yes --undelivered')).toMatchObject({
+    code: 0,
+    notChecked: notChecked('consumer Books', old.eventId),
+  })
   expect(await listDeadLetters()).toContain(old.eventId)
+})
+
+it('fails for a dead letter with a listed source, and says how to look at it', async () => {
+  const event = createOldEvent('moved')
+  await addMessage('Billing/Taxes/DeadLetterQueue', eventBridgeEvent(event, { source: listedSource }))
+  const { code, places } = await run('erase Thing/moved --yes --undelivered')
+  const show = `outbox show --consumer Taxes --consumer-stack Billing ${event.eventId}`
+  expect([code, JSON.stringify(places)]).toEqual([1, expect.stringContaining(show)])
 })
 
 it("names a dead letter of the app's consumer after all rows have expired, and leaves it", async () => {
@@ -237,18 +247,40 @@ it('fails for a dead letter that names no aggregate only if the aggregate has a 
   })
 })
 
-it('names a stack that it cannot list, where a later run finds the dead letter of a consumer without a rule', async () => {
-  const event = await publish('no-rule', 'taxes')
-  await addTaxLetter(event)
+function openRule(path: string) {
   const events = new EventBridge(cloud.clientConfig)
   onTestFinished(() => events.destroy())
-  const [EventBusName, Name] = cloud.physicalId('Billing/Taxes/Rule').split('|')
-  await events.removeTargets({ EventBusName, Rule: Name, Ids: ['Target0'] })
-  await events.deleteRule({ EventBusName, Name })
+  const [EventBusName, Name] = cloud.physicalId(path).split('|')
+  return { events, rule: { EventBusName, Name } }
+}
+
+it('shows a consumer in the history although someone has edited the type out of its rule', async () => {
+  const { events, rule } = openRule('Billing/Taxes/Rule')
+  const { Description } = await events.describeRule(rule)
+  const EventPattern = JSON.stringify({ source: ['taxes'], 'detail-type': ['Other'] })
+  await events.putRule({ ...rule, Description, EventPattern })
+  await publish('edited', 'taxes')
+  expect(await run('history Thing/edited')).toMatchObject({
+    events: [{ consumers: [{ name: 'Taxes', state: expect.not.stringMatching('notMeant') }] }],
+  })
+})
+
+it('names a stack that it cannot list, where a later run finds the consumers without a rule', async () => {
+  const event = await publish('no-rule', 'taxes')
+  await addTaxLetter(event)
+  await addDeadLetter(await publish('no-rule'))
+  for (const path of ['Billing/Taxes/Rule', 'Billing/Outbox/Books/Rule']) {
+    const { events, rule } = openRule(path)
+    await events.removeTargets({ EventBusName: rule.EventBusName, Rule: rule.Name, Ids: ['Target0'] })
+    await events.deleteRule(rule)
+  }
   const erase = 'erase Thing/no-rule --yes --undelivered'
   expect(await run(erase, 'Shop/Eraser')).toMatchObject({
     code: 0,
     notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
   })
-  expect(await run(erase)).toMatchObject({ notChecked: notChecked('consumer Taxes', event.eventId) })
+  expect(await run(erase)).toMatchObject({
+    notChecked: notChecked('consumer Taxes', event.eventId),
+    otherConsumers: [{ name: 'Books', command: expect.stringContaining('--consumer-stack Billing') }],
+  })
 })
