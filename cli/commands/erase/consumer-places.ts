@@ -1,11 +1,12 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
+import { deniedAction } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
-import { findOtherConsumers, type OtherRoute } from '../shared/deployment/other-consumers.js'
+import { findOtherConsumers } from '../shared/deployment/other-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import {
   findUnlistedConsumers,
@@ -13,22 +14,22 @@ import {
   withRowSources,
 } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { judgeBySource, lettersPlace, unreadPlace } from './letters-place.js'
-import { createOtherPlaces, type OtherPlaces } from './other-consumer-places.js'
+import { lettersPlace, unreadPlace } from './letters-place.js'
 import { noteOtherTargets } from './other-copies.js'
 import { type Erasure, type Place, whyFailed } from './place.js'
 import { queuePlace } from './queue-place.js'
-import { findConsumerFlags, keepUnlistedEvents, unlistedPlace } from './unlisted-place.js'
-import type { Judge } from './whose-letters.js'
+import { type ConsumerLetters, keepUnlistedEvents, unlistedPlace } from './unlisted-place.js'
 
-interface ConsumerPlaces extends Pick<OtherPlaces, 'countUnsearched'> {
+interface ConsumerPlaces {
   readonly letters: readonly Place[]
-  /** The consumers of other sources, found through the aggregate's events or the app's stacks. */
+  /** The consumers of other sources, found through the aggregate's events. */
   readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'consumers'>
   readonly queues: readonly Place[]
   readonly routes: readonly FullRoute[]
   /** Those that could be read. */
   readonly consumers: readonly Consumer[]
+  /** The bus's remaining consumers, which get no place. */
+  readonly other: FoundConsumers
 }
 
 /** Each consumer's dead letters and queue. It never throws: what cannot be read is a place with a gap. */
@@ -48,8 +49,8 @@ export async function consumerPlaces(
   if (gaps.length + found.listed.unread.length > 0) gaps.push(...keepUnlistedEvents(erasure))
   const listed = await createPlaces(erasure, deployment, found.listed, feedback)
   const unlisted = await createPlaces(erasure, withRowSources(deployment, sources), found.unlisted, feedback)
-  const unlistedLetters = await createUnlistedPlaces(erasure, deployment, unlisted.letters)
-  const other = await createOtherPlaces(erasure, deployment, found.other)
+  const unlistedLetters: Place[] = []
+  for (const one of unlisted.letters) unlistedLetters.push(await unlistedPlace(erasure, deployment, one))
   return {
     letters: [
       ...listed.letters.map(({ createPlace }) => createPlace()),
@@ -57,9 +58,9 @@ export async function consumerPlaces(
     ],
     consumers: listed.consumers,
     routes: found.listed.routes,
-    unlisted: { letters: [...unlistedLetters, ...other.letters], consumers: unlisted.consumers },
+    unlisted: { letters: unlistedLetters, consumers: unlisted.consumers },
     queues: [...listed.queues, ...unlisted.queues],
-    countUnsearched: other.countUnsearched,
+    other: found.other,
   }
 }
 
@@ -67,7 +68,7 @@ interface Routes {
   readonly listed: FoundConsumers<FullRoute>
   /** They take no listed source, but that of one of the aggregate's events. */
   readonly unlisted: FoundConsumers<FullRoute>
-  readonly other: FoundConsumers<OtherRoute>
+  readonly other: FoundConsumers
 }
 
 async function findRoutes(
@@ -90,12 +91,6 @@ async function findRoutes(
   return { listed: await readAll(known), unlisted: await readAll(unlisted), other }
 }
 
-interface ConsumerLetters extends Pick<Consumer, 'name' | 'functionName'> {
-  /** A pattern that could not be read is undefined. */
-  readonly patterns: readonly unknown[]
-  readonly createPlace: (judge?: Judge) => Place
-}
-
 async function createPlaces(
   erasure: Erasure,
   deployment: Deployment,
@@ -109,7 +104,9 @@ async function createPlaces(
   const queues: Place[] = []
   const consumers: Consumer[] = []
   const addUnread = (name: string, patterns: readonly unknown[], error: unknown): void => {
-    const why = whyFailed(error, erasure, 'consumer')
+    const isSubscriberDenied = deniedAction(error) === 'events:DescribeSubscriber'
+    const orLess = isSubscriberDenied ? ". For another service's subscriber, allow only that action" : ''
+    const why = whyFailed(error, erasure, 'consumer') + orLess
     letters.push({ name, patterns, createPlace: () => unreadPlace(`consumer ${name}`, why) })
   }
   for (const route of routes)
@@ -119,7 +116,7 @@ async function createPlaces(
       letters.push({
         ...consumer,
         patterns: route.patterns,
-        createPlace: (judge = judgeBySource(erasure, route)) => lettersPlace(erasure, route, consumer, judge),
+        createPlace: (judge) => lettersPlace(erasure, route, consumer, judge),
       })
       const subscription = async (): Promise<Subscription | undefined> =>
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
@@ -129,23 +126,4 @@ async function createPlaces(
     }
   for (const { name, error } of unread) addUnread(name, [undefined], error)
   return { letters, queues, consumers }
-}
-
-async function createUnlistedPlaces(
-  erasure: Erasure,
-  deployment: Deployment,
-  consumers: readonly ConsumerLetters[],
-): Promise<Place[]> {
-  const { notes } = erasure
-  const places: Place[] = []
-  for (const consumer of consumers)
-    places.push(
-      unlistedPlace(erasure, {
-        ...consumer,
-        flags: await findConsumerFlags(deployment, consumer),
-        taken: notes.listMatching(consumer.patterns),
-        onUnsearched: (why) => notes.addNotChecked(`consumer ${consumer.name}`, why),
-      }),
-    )
-  return places
 }

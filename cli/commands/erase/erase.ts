@@ -6,10 +6,10 @@ import { archivePlace, otherFoldersPlace } from './archive-places.js'
 import { consumerPlaces } from './consumer-places.js'
 import { formerPlaces } from './former-places.js'
 import { type NotChecked, Notes, type OtherCopy } from './notes.js'
-import type { UnsearchedConsumer } from './other-consumer-places.js'
 import { otherCopies } from './other-copies.js'
 import { noticesPlace, tablePlace } from './outbox-places.js'
 import { type Erasure, type Finding, type Outcome, orGap, type Place } from './place.js'
+import { countUnsearched, type UnsearchedConsumer } from './unsearched-consumers.js'
 
 export type Named<Result> = Result & { readonly place: string }
 
@@ -49,7 +49,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
       for (const place of archives) findings.set(place, await orGap(erasure, place.find()))
 
       const deployment = createDeployment(clients, outbox)
-      const { letters, unlisted, queues, routes, consumers, countUnsearched } = await consumerPlaces(
+      const { letters, unlisted, queues, routes, consumers, other } = await consumerPlaces(
         erasure,
         deployment,
         feedback,
@@ -71,7 +71,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
         found,
         copies: await otherCopies(erasure, [...consumers, ...unlisted.consumers]),
         notChecked: notes.notChecked,
-        otherConsumers: await countUnsearched(),
+        otherConsumers: await countUnsearched(erasure, deployment, other),
         consumersToCheck: notes.consumersToCheck,
         similar: isUnknown ? notes.similar.found : [],
         undelivered: found.some((one) => one.undelivered.length > 0) ? verdict : 'none',

@@ -21,11 +21,13 @@ export function unreadPlace(name: string, ...gaps: string[]): Place {
   return { name, find: outcome, erase: outcome }
 }
 
+type LettersRoute = Pick<FullRoute, 'undeliveredArns' | 'unsourced'>
+
 export function lettersPlace(
   erasure: Erasure,
-  route: Pick<FullRoute, 'undeliveredArns'>,
+  route: LettersRoute,
   consumer: Consumer,
-  judge: Judge,
+  judge: Judge = judgeBySource(erasure, route),
 ): Place {
   const { clients, options, clock, notes } = erasure
   const source = new DeadLetters(clients, consumer, options, clock)
@@ -66,10 +68,7 @@ export function lettersPlace(
 }
 
 /** For a consumer of the outbox's sources. Its letters can also show that the user meant a similar name. */
-export function judgeBySource(
-  { aggregate, outbox, notes }: Erasure,
-  { unsourced }: Pick<FullRoute, 'unsourced'>,
-): Judge {
+function judgeBySource({ aggregate, outbox, notes }: Erasure, { unsourced }: LettersRoute): Judge {
   const sources = parseSources(outbox.environment)
   return (letters) => {
     for (const { writtenFor } of letters) if (writtenFor !== undefined) notes.similar.note(writtenFor)

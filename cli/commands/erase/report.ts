@@ -1,5 +1,6 @@
 import type { Printer, Report } from '../operation.js'
 import { aggregateWord } from '../printed-command.js'
+import { consumerText } from '../shared/consumers/consumer-status.js'
 import { listFirst, printable, shellWord, textTable } from '../text.js'
 import type { ErasePlan, Named } from './erase.js'
 import type { Finding, Outcome } from './place.js'
@@ -74,13 +75,15 @@ function notCheckedLines({ notChecked }: ErasePlan): string[] {
 
 function otherConsumerLines({ otherConsumers }: ErasePlan): string[] {
   if (otherConsumers.length === 0) return []
-  const rows = otherConsumers.map(({ name, sources, dead, undelivered }) =>
-    [name, sources?.join(', '), dead, undelivered].map((cell) => String(cell ?? 'unknown')),
-  )
+  const rows = otherConsumers.map((one) => [
+    one.stack === null ? one.name : `${one.name} in ${one.stack}`,
+    one.sources?.join(', ') ?? 'unknown',
+    consumerText(one),
+  ])
   return [
     '',
-    'These consumers were not searched in full. They matter only if this outbox has ever published under their sources.',
-    ...textTable(['CONSUMER', 'SOURCES', 'DEAD', 'UNDELIVERED'], rows),
+    "These consumers take other sources. They matter only if they have ever received this outbox's events.",
+    ...textTable(['NOT SEARCHED', 'SOURCES', 'MESSAGES OF ALL AGGREGATES'], rows),
     ...otherConsumers.flatMap(({ name, command }) =>
       command ? printable(`To search ${name}: ${command}`) : [],
     ),
@@ -89,7 +92,9 @@ function otherConsumerLines({ otherConsumers }: ErasePlan): string[] {
 
 /** Without it, the last line would suggest that nothing is left to do. */
 function reminder({ consumersToCheck, otherConsumers }: ErasePlan): string {
-  const notEmpty = otherConsumers.filter(({ dead, undelivered }) => dead !== 0 || undelivered !== 0)
+  const notEmpty = otherConsumers.filter(
+    ({ waiting, dead, undelivered, error }) => waiting || dead || undelivered || error,
+  )
   const names = [...new Set([...consumersToCheck, ...notEmpty.map(({ name }) => name)])]
   return names.length === 0
     ? ''

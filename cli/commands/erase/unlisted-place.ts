@@ -8,27 +8,28 @@ import { type Letter, letterId } from '../shared/consumers/letter.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
-import { parseStackName } from '../shared/deployment/stack-history.js'
-import { listFirst, shellWord } from '../text.js'
+import { listFirst } from '../text.js'
+import { findConsumerStack, formatConsumerFlags } from './consumer-flags.js'
 import { isBare, type PublishedEvent } from './notes.js'
 import { type Erasure, NOTHING, orGap, type Place } from './place.js'
 import { isSameAggregate, type Judge } from './whose-letters.js'
 
-interface UnlistedConsumer {
-  readonly name: string
-  /** With these flags, another command finds the consumer. */
-  readonly flags: string
-  /** The aggregate's events that the consumer is known to take. */
-  readonly taken: readonly PublishedEvent[]
-  readonly createPlace: (judge: Judge) => Place
-  /** Called for a part that was not searched, if nothing suggests that the aggregate's events are there. */
-  readonly onUnsearched: (why: string) => void
+export interface ConsumerLetters extends Pick<Consumer, 'name' | 'functionName'> {
+  /** A pattern that could not be read is undefined. */
+  readonly patterns: readonly unknown[]
+  readonly createPlace: (judge?: Judge) => Place
 }
 
 /** Erase this place before the table and the archive, because it decides whether their events stay. */
-export function unlistedPlace(erasure: Erasure, consumer: UnlistedConsumer): Place {
+export async function unlistedPlace(
+  erasure: Erasure,
+  deployment: Deployment,
+  consumer: ConsumerLetters,
+): Promise<Place> {
   const { notes } = erasure
-  const { name, flags, taken, createPlace, onUnsearched } = consumer
+  const { name, patterns, createPlace } = consumer
+  const flags = formatConsumerFlags(name, await findConsumerStack(deployment, consumer))
+  const taken = notes.listMatching(patterns)
   const classify = createClassifier(erasure, taken)
   let hasEvidence = taken.length > 0
   const place: Place = createPlace((letters) => {
@@ -37,7 +38,8 @@ export function unlistedPlace(erasure: Erasure, consumer: UnlistedConsumer): Pla
       notes.addNotChecked(place.name, why)
       notes.consumersToCheck.add(name)
     }
-    if (select('unnamed').length > 0) onUnsearched('it has a dead letter that names no aggregate')
+    if (select('unnamed').length > 0)
+      notes.addNotChecked(place.name, 'it has a dead letter that names no aggregate')
     const verdict = { ours: select('ours'), doubts: describeLetters(select('likely'), flags) }
     hasEvidence ||= verdict.ours.length + verdict.doubts.length > 0
     return verdict
@@ -50,7 +52,7 @@ export function unlistedPlace(erasure: Erasure, consumer: UnlistedConsumer): Pla
     find: async () => {
       const finding = { ...NOTHING, ...(await orGap(erasure, place.find())) }
       if (hasEvidence) return finding
-      for (const gap of finding.gaps) onUnsearched(gap)
+      for (const gap of finding.gaps) notes.addNotChecked(place.name, gap)
       return NOTHING
     },
     erase: async (feedback) => {
@@ -76,7 +78,9 @@ function createClassifier(
   const listed = parseSources(outbox.environment)
   const takesBareEvent = taken.some(isBare)
   return ({ shown, source, writtenFor }) => {
-    const isPublished = notes.published.has(letterId(shown))
+    const event = notes.published.get(letterId(shown))
+    // Another service can forward an event under its own source, and keep the ID.
+    const isPublished = event !== undefined && (source === undefined || source === event.source)
     if (writtenFor === undefined) return isPublished || takesBareEvent ? 'likely' : 'unnamed'
     if (!isSameAggregate(writtenFor, aggregate)) return 'unrelated'
     if (isPublished) return 'ours'
@@ -92,15 +96,6 @@ function describeLetters(letters: readonly Letter[], flags: string): string[] {
   return [
     `these dead letters may be the aggregate's: ${listFirst(ids)}. Look at each with ${show}, and drop it only if this outbox sent it`,
   ]
-}
-
-/** The flags with which a command finds a consumer of other sources. Never throws. */
-export async function findConsumerFlags(
-  { owningStack }: Deployment,
-  { name, functionName }: Pick<Consumer, 'name' | 'functionName'>,
-): Promise<string> {
-  const stack = functionName && (await owningStack(functionName).catch(() => undefined))
-  return `--consumer ${shellWord(name)} --consumer-stack ${stack ? parseStackName(stack) : '<name>'}`
 }
 
 /** Leaves the rows and archive lines of unlisted sources to the next run, and returns the gaps that say so. */

@@ -20,6 +20,7 @@ import {
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { AggregateSearch, FoundEvent } from '../shared/events/find-events.js'
 import { type ConsumerEvidence, readEvidence, unreadConsumer } from '../shared/outcomes/evidence.js'
+import { listFirst } from '../text.js'
 
 /**
  * Adds what cannot be read to `gaps`, and where more consumers could be to `hints`.
@@ -52,7 +53,7 @@ export async function readConsumers(
     if (events.some((event) => isRecipient(consumer, event))) consumers.push(consumer)
     else hints.push(...describeUnread(consumer))
   for (const gap of consumers.flatMap(describeUnread)) gaps.add(gap)
-  // If the bus cannot be read, there is a gap already.
+  // This is only a hint, so a failure must not make the history incomplete.
   if (events.length === 0)
     hints.push(
       ...(await findOtherConsumers(deployment, known, unlisted, 'brief').then(describeOthers, () => [])),
@@ -65,7 +66,7 @@ function describeOthers({ routes, unread }: FoundConsumers): string[] {
   return names.length === 0
     ? []
     : [
-        `Did not search the consumers of other sources: ${names.join(', ')}. They matter only if this outbox has ever published under those.`,
+        `Did not search the consumers of other sources: ${listFirst(names)}. They matter only if they have ever received this outbox's events.`,
       ]
 }
 

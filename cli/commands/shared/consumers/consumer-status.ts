@@ -103,8 +103,7 @@ export async function readConsumers(
   return [...read, ...unknown.map((status) => ({ status, consumer: null }))]
 }
 
-/** Counts without receiving any message. Never throws. */
-export async function readConsumer(
+async function readConsumer(
   account: Account,
   route: ConsumerRoute,
   options: OperateOptions,

@@ -17,7 +17,7 @@ import {
   type Unsearched,
 } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
-import { type BusRule, hasQueue, readBusRules } from './listeners.js'
+import { type BusRule, hasQueue, listAllPatterns, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
 import { findQueueInStack } from './stack-consumers.js'
@@ -130,10 +130,7 @@ function linkRoutes(
   routes: readonly ConsumerRoute[],
   rules: readonly BusRule[],
 ): FoundRoute[] {
-  return routes.map((route) => {
-    const filling = rules.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === route.queueArn))
-    return { ...route, link, allPatterns: [...route.patterns, ...filling.map(({ pattern }) => pattern)] }
-  })
+  return routes.map((route) => ({ ...route, link, allPatterns: listAllPatterns(route, rules) }))
 }
 
 export interface NotSearched {

@@ -108,6 +108,12 @@ export function hasQueue(routes: readonly ConsumerRoute[], arn: string | undefin
   return routes.some(({ queueArn }) => queueArn === arn)
 }
 
+/** The route's own patterns, and those of the rules that also fill its queue. */
+export function listAllPatterns({ patterns, queueArn }: ConsumerRoute, rules: readonly BusRule[]): unknown[] {
+  const filling = rules.filter(({ targets = [] }) => targets.some(({ Arn }) => Arn === queueArn))
+  return [...patterns, ...filling.map(({ pattern }) => pattern)]
+}
+
 /** A consumer's route, with every rule that fills its queue. */
 export interface FullRoute extends ConsumerRoute {
   /** The patterns whose events may arrive without their source. A pattern that is not known is undefined. */

@@ -6,20 +6,15 @@ import { systemClock } from '../../../../lib/util/clock.js'
 import { describeRoutes, type ListedConsumer } from './consumers-in-stack.js'
 import type { Deployment } from './deployment.js'
 import type { ConsumerSearch } from './find-consumers.js'
-import { hasQueue } from './listeners.js'
+import { hasQueue, listAllPatterns, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import { listPatternSources } from './sources.js'
-import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
+import { listConsumerConstructs } from './stack-constructs.js'
 import type { Reach } from './stack-history.js'
 import { hasRoute, mayHaveBeenOnBus } from './unconnected-consumers.js'
 
-export interface OtherRoute extends ConsumerRoute {
-  /** Whether a stack that is tied to the outbox has the consumer, and no other outbox there contains it. */
-  readonly isInApp: boolean
-}
-
 /**
- * Looks on the bus, and in the searched stacks for those that have lost their route.
+ * Looks on the bus, and in the searched stacks for those that have lost their route. The patterns include those of the user's rules.
  *
  * @param unlisted the consumers that the sources of the rows have led to
  * @throws the SDK's error
@@ -29,29 +24,23 @@ export async function findOtherConsumers(
   search: Pick<ConsumerSearch, 'routes' | 'unread' | 'stacks'>,
   unlisted: FoundConsumers,
   reach: Reach['reach'] = { stateAt: systemClock.now() },
-): Promise<FoundConsumers<OtherRoute>> {
+): Promise<FoundConsumers> {
   const known = {
     routes: [...search.routes, ...unlisted.routes],
     unread: [...search.unread, ...unlisted.unread],
   }
   const onBus = await findSubscribedRoutes(deployment, null)
-  const inApp: ConsumerConstruct[] = []
   const unconnected: ListedConsumer[] = []
-  for (const { relation, contents } of search.stacks)
-    for (const stack of contents)
-      for (const one of listConsumerConstructs(stack, deployment.outbox)) {
-        if (relation !== 'possible' && one.parent !== 'another outbox') inApp.push(one)
-        if (!hasRoute(onBus, one) && !hasRoute(known, one) && (await mayHaveBeenOnBus(deployment, one)))
-          unconnected.push({ ...one.parts, stack, reach: { now: systemClock.now(), reach } })
-      }
+  for (const stack of search.stacks.flatMap(({ contents }) => contents))
+    for (const one of listConsumerConstructs(stack, deployment.outbox))
+      if (!hasRoute(onBus, one) && !hasRoute(known, one) && (await mayHaveBeenOnBus(deployment, one)))
+        unconnected.push({ ...one.parts, stack, reach: { now: systemClock.now(), reach } })
   const inStacks = await describeRoutes(deployment, unconnected)
+  const rules = await readBusRules(deployment)
   return {
     routes: [...onBus.routes, ...inStacks.routes]
-      .filter((route) => !hasQueue(known.routes, route.queueArn) && !takesOnlyAwsEvents(route))
-      .map((route) => ({
-        ...route,
-        isInApp: inApp.some((one) => hasRoute({ routes: [route], unread: [] }, one)),
-      })),
+      .map((route) => ({ ...route, patterns: listAllPatterns(route, rules) }))
+      .filter((route) => !hasQueue(known.routes, route.queueArn) && !takesOnlyAwsEvents(route)),
     unread: [
       ...onBus.unread.filter(({ id }) => !known.unread.some((one) => one.id === id)),
       ...inStacks.unread,

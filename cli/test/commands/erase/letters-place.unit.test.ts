@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { judgeBySource, lettersPlace } from '../../../commands/erase/letters-place.js'
+import { lettersPlace } from '../../../commands/erase/letters-place.js'
 import { Notes } from '../../../commands/erase/notes.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
@@ -23,9 +23,8 @@ function setUp(owners: readonly string[]) {
     }
     const place = lettersPlace(
       erasure,
-      { undeliveredArns: [] },
+      { undeliveredArns: [], unsourced: [{ source: ['shop'] }] },
       source.consumer,
-      judgeBySource(erasure, { unsourced: [{ source: ['shop'] }] }),
     )
     await place.find()
     return place.erase(UNATTENDED)

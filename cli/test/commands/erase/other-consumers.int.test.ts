@@ -2,7 +2,7 @@
 
 import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
 import { NestedStack, Stack } from 'aws-cdk-lib'
-import { Outbox } from 'serverless-outbox'
+import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
@@ -45,6 +45,13 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
     },
   )
 
+  async function publish(event: OutboxEvent, source: string): Promise<void> {
+    await new Outbox({ tableName, source, client: documents, clock: cloud.clock }).transact((tx) =>
+      tx.publish(event),
+    )
+    await cloud.clock.advance('61s')
+  }
+
   async function addDeadLetter(consumer: string, body: object): Promise<string> {
     const QueueUrl = cloud.physicalId(`${consumer}/DeadLetterQueue`)
     await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(body) }))
@@ -68,9 +75,7 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
 
   it('leads to a dead letter in another stack, whose row an earlier run has erased', async () => {
     const event = createEvent('late')
-    const outbox = new Outbox({ tableName, source: 'parcels', client: documents, clock: cloud.clock })
-    await outbox.transact((tx) => tx.publish(event))
-    await cloud.clock.advance('2s')
+    await publish(event, 'parcels')
     const first = await run('erase Thing/late --yes --json')
     expect(first).toMatchObject({ code: 0, nothingFound: false })
     expect(first.otherConsumers).not.toEqual(including({ name: 'Parcels' }))
@@ -85,19 +90,27 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
     })
   })
 
-  it("counts another app's dead letters without hiding them from their owner", async () => {
-    const letter = eventBridgeEvent(createEvent('theirs'), { source: 'returns' })
-    const QueueUrl = await addDeadLetter('Shipping/Returns', letter)
-    expect(await run('erase Thing/theirs --yes --undelivered --json')).toMatchObject({
-      code: 0,
-      notChecked: [],
-      otherConsumers: including({ name: 'Returns', sources: ['returns'], dead: 1, undelivered: 0 }),
-    })
-    const { Messages } = await queues.send(
-      new ReceiveMessageCommand({ QueueUrl, MessageSystemAttributeNames: ['ApproximateReceiveCount'] }),
-    )
-    expect(Messages).toMatchObject([{ Attributes: { ApproximateReceiveCount: '1' } }])
-  })
+  it.each([
+    ['Shipping', 'Returns', 'returns'],
+    ['Shop', 'Payments', 'payments'],
+  ])(
+    "counts another service's dead letters in %s without hiding them from it",
+    async (stack, name, source) => {
+      const QueueUrl = await addDeadLetter(
+        `${stack}/${name}`,
+        eventBridgeEvent(createEvent('theirs'), { source }),
+      )
+      expect(await run('erase Thing/theirs --yes --undelivered --json')).toMatchObject({
+        code: 0,
+        notChecked: [],
+        otherConsumers: including({ name, stack, sources: [source], dead: 1, undelivered: 0 }),
+      })
+      const { Messages } = await queues.send(
+        new ReceiveMessageCommand({ QueueUrl, MessageSystemAttributeNames: ['ApproximateReceiveCount'] }),
+      )
+      expect(Messages).toMatchObject([{ Attributes: { ApproximateReceiveCount: '1' } }])
+    },
+  )
 
   it("names a consumer whose ID starts with another outbox's", async () => {
     await addDeadLetter('Shop/BillingMail', eventBridgeEvent(createEvent('mail'), { source: 'mail' }))
@@ -106,9 +119,19 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
     })
   })
 
-  it("prints the command that shows a dead letter in the outbox's own stacks", async () => {
+  it('names a consumer whose queue still has an event without a row', async () => {
+    expect(await run('pause --consumer Labels --consumer-stack Shop --yes')).toMatchObject({ code: 0 })
+    await publish(createEvent('queued'), 'labels')
+    await run('erase Thing/queued --yes')
+    const { out } = await run('erase Thing/queued --yes')
+    expect(out).toMatch(/^Labels .* labels +1 waiting, 0 dead/m)
+    expect(out.trim().split('\n').at(-1)).toContain('Labels')
+  })
+
+  it("prints the command that shows a dead letter which may be another service's", async () => {
     const event = createEvent('label')
     await addDeadLetter('Shop/Inner/Labels', eventBridgeEvent(event, { source: 'labels' }))
+    await publish(createEvent('label'), 'labels')
     const { out } = await run('erase Thing/label --yes')
     expect(out).toContain('only if this outbox sent it')
     expect(out.trim().split('\n').at(-1)).toContain('Labels')
@@ -122,7 +145,11 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
       notChecked,
     } = await run('erase Thing/label --dry-run --json', 'Shop/Eraser')
     // An unreadable subscriber may take any source, so it is one of the places.
-    expect(JSON.stringify(kind === 'custom' ? places : otherConsumers)).toContain('Labels')
+    if (kind === 'custom') expect(JSON.stringify(places)).toMatch(/Labels.*allow only that action/)
+    else
+      expect(otherConsumers).toEqual(
+        including({ name: 'Labels', error: expect.stringContaining('grantOperate') }),
+      )
     expect(notChecked).toEqual([
       { place: expect.stringContaining('Inner'), why: expect.stringContaining('consumer.grantErase') },
     ])
@@ -135,6 +162,7 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
     expect(notChecked).toEqual([])
     expect(otherConsumers.map(({ name }: { name: string }) => name)).toEqual([
       'BillingMail',
+      'Labels',
       'Parcels',
       'Payments',
       'Returns',

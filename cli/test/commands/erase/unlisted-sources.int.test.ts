@@ -86,6 +86,13 @@ async function run(words: string, role?: string) {
   return { code, error, ...JSON.parse(out || '{}') }
 }
 
+function openRule(path: string) {
+  const events = new EventBridge(cloud.clientConfig)
+  onTestFinished(() => events.destroy())
+  const [EventBusName, Name] = cloud.physicalId(path).split('|')
+  return { events, rule: { EventBusName, Name } }
+}
+
 const listDeadLetters = async () =>
   JSON.stringify(await run('list --consumer Books --consumer-stack Billing --status dead'))
 
@@ -124,23 +131,46 @@ it('only names an old dead letter too, because its age does not show who sent it
 it('fails for a dead letter with a listed source, and says how to look at it', async () => {
   const event = createOldEvent('moved')
   await addMessage('Billing/Taxes/DeadLetterQueue', eventBridgeEvent(event, { source: listedSource }))
+  await publish('moved', 'taxes')
   const { code, places } = await run('erase Thing/moved --yes --undelivered')
   const show = `outbox show --consumer Taxes --consumer-stack Billing ${event.eventId}`
   expect([code, JSON.stringify(places)]).toEqual([1, expect.stringContaining(show)])
 })
 
-it("names a dead letter of the app's consumer after all rows have expired, and leaves it", async () => {
+it('leaves a dead letter that has the ID of its event, but another source', async () => {
+  const event = await publish('forwarded', listedSource)
+  await addDeadLetter(event)
+  await publish('forwarded')
+  expect(await run('erase Thing/forwarded --yes --undelivered')).toMatchObject({
+    code: 0,
+    notChecked: notChecked('consumer Books', event.eventId),
+  })
+  expect(await listDeadLetters()).toContain(event.eventId)
+})
+
+it("leads to a dead letter of the app's consumer after all rows have expired, and leaves it", async () => {
   const old = createOldEvent('expired')
   await addTaxLetter(old)
-  for (const flags of ['--yes --undelivered', '--dry-run'])
-    expect(await run(`erase Thing/expired ${flags}`)).toMatchObject({
-      code: 0,
-      notChecked: notChecked('consumer Taxes', old.eventId),
-    })
+  for (const flags of ['--yes --undelivered', '--dry-run']) {
+    const { code, otherConsumers } = await run(`erase Thing/expired ${flags}`)
+    expect([code, otherConsumers]).toMatchObject([0, [{ name: 'Books' }, { name: 'Taxes' }]])
+    expect(JSON.stringify(await run(otherConsumers[1].command.replace('outbox ', '')))).toContain(old.eventId)
+  }
   expect(await run('erase thing/expired --yes')).toMatchObject({ code: 0, similar: [], notChecked: [] })
 })
 
-it('erases a dead letter of a consumer that no longer subscribes to its type or source', async () => {
+it("lists the source of a second rule among a consumer's sources", async () => {
+  const { events, rule } = openRule('Billing/Taxes/Rule')
+  const { EventBusName } = rule
+  const { Targets } = await events.listTargetsByRule({ EventBusName, Rule: rule.Name })
+  await events.putRule({ EventBusName, Name: 'Duties', EventPattern: '{"source":["duties"]}' })
+  await events.putTargets({ EventBusName, Rule: 'Duties', Targets })
+  expect(await run('erase Thing/none --yes')).toMatchObject({
+    otherConsumers: [{ sources: [source] }, { sources: ['taxes', 'duties'] }],
+  })
+})
+
+it('erases a dead letter of a consumer that no longer takes its type, and names one that left its source', async () => {
   const event = await publishEvent(thingNoted.create({ aggregateId: 'former', data: { text: 'x' } }))
   await addDeadLetter(event)
   await addMessage('Billing/Taxes/DeadLetterQueue', eventBridgeEvent(event, { source }))
@@ -149,10 +179,8 @@ it('erases a dead letter of a consumer that no longer subscribes to its type or 
   })
   expect(await run('erase Thing/former --yes --undelivered')).toMatchObject({
     code: 0,
-    places: expect.arrayContaining([
-      { place: 'consumer Books', events: 1, gaps: [] },
-      { place: 'consumer Taxes', events: 1, gaps: [] },
-    ]),
+    places: expect.arrayContaining([{ place: 'consumer Books', events: 1, gaps: [] }]),
+    otherConsumers: [{ name: 'Taxes' }],
   })
 })
 
@@ -247,13 +275,6 @@ it('fails for a dead letter that names no aggregate only if the aggregate has a 
   })
 })
 
-function openRule(path: string) {
-  const events = new EventBridge(cloud.clientConfig)
-  onTestFinished(() => events.destroy())
-  const [EventBusName, Name] = cloud.physicalId(path).split('|')
-  return { events, rule: { EventBusName, Name } }
-}
-
 it('shows a consumer in the history although someone has edited the type out of its rule', async () => {
   const { events, rule } = openRule('Billing/Taxes/Rule')
   const { Description } = await events.describeRule(rule)
@@ -280,7 +301,8 @@ it('names a stack that it cannot list, where a later run finds the consumers wit
     notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
   })
   expect(await run(erase)).toMatchObject({
-    notChecked: notChecked('consumer Taxes', event.eventId),
-    otherConsumers: [{ name: 'Books', command: expect.stringContaining('--consumer-stack Billing') }],
+    otherConsumers: ['Books', 'Taxes'].map((name) => ({
+      command: expect.stringContaining(`--consumer ${name} --consumer-stack Billing`),
+    })),
   })
 })
