@@ -2,7 +2,8 @@
 // or is on another bus. A stack can also have consumers of other outboxes. So a consumer that the bus does not lead to
 // is judged by the first of these rules that applies:
 //
-// 1. Without a live route, a consumer inside the outbox's construct is the outbox's.
+// 1. Without a live route, a consumer inside the outbox's construct is the outbox's. So is one in the outbox's stack
+//    whose rule was on the outbox's bus, if that stack has no other outbox. Scripts rely on commands failing for it.
 // 2. If the stack's events show the deployed route, that route's bus and source decide.
 // 3. Without a live route, a consumer that was deployed on the outbox's bus counts, unless another outbox's construct
 //    contains it. Unless the outbox is the only one in that stack, this is a presumption. `status` lists such a
@@ -62,7 +63,7 @@ export async function findUnconnected(
       try {
         const ownership = hasRoute(connected, candidate)
           ? 'connected'
-          : await judgeOwnership(deployment, candidate)
+          : await judgeOwnership(deployment, candidate, isBesideOnlyOutbox)
         if (ownership === 'foreign') continue
         const isPresumed = ownership === 'presumed' && !isBesideOnlyOutbox
         if (!isPresumed) found.constructs.push(candidate)
@@ -89,11 +90,12 @@ export function hasRoute({ routes, unread }: FoundConsumers, consumer: ConsumerC
 async function judgeOwnership(
   deployment: Deployment,
   consumer: Candidate,
+  isBesideOnlyOutbox: boolean,
 ): Promise<'own' | 'presumed' | 'foreign'> {
-  const { parent, relation } = consumer
+  const { parent, relation, ruleName } = consumer
   if (parent !== 'this outbox' && !(await mayHaveBeenOnBus(deployment, consumer))) return 'foreign'
   const isLive = hasRoute(await findSubscribedRoutes(deployment, null), consumer)
-  if (!isLive && parent === 'this outbox') return 'own'
+  if (!isLive && (parent === 'this outbox' || (isBesideOnlyOutbox && ruleName !== undefined))) return 'own'
   // A shared bus can have many healthy consumers of other outboxes, so their stacks' events are not read.
   if (isLive && (parent === 'another outbox' || relation === 'possible')) return 'foreign'
   const deployed = await readDeployedRoute(deployment, consumer)
