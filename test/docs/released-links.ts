@@ -90,6 +90,7 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/nightly-check.md#permissions',
     'docs/operations.md#events-missing',
     'docs/operations.md#verify-failing',
+    'docs/personal-data.md#with-an-unlisted-source',
     'docs/recipes/bulk-import.md',
     'docs/sources.md#start-a-workflow',
   ],

@@ -23,7 +23,7 @@ import { type ConsumerLetters, keepUnlistedEvents, unlistedPlace } from './unlis
 interface ConsumerPlaces {
   readonly letters: readonly Place[]
   /** The consumers of other sources, found through the aggregate's events. */
-  readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'consumers'>
+  readonly unlisted: Pick<ConsumerPlaces, 'letters' | 'routes' | 'consumers'>
   readonly queues: readonly Place[]
   readonly routes: readonly FullRoute[]
   /** Those that could be read. */
@@ -58,7 +58,7 @@ export async function consumerPlaces(
     ],
     consumers: listed.consumers,
     routes: found.listed.routes,
-    unlisted: { letters: unlistedLetters, consumers: unlisted.consumers },
+    unlisted: { letters: unlistedLetters, routes: found.unlisted.routes, consumers: unlisted.consumers },
     queues: [...listed.queues, ...unlisted.queues],
     other: found.other,
   }

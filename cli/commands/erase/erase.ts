@@ -56,7 +56,7 @@ export function erase(request: Omit<Erasure, 'notes'>): Operation<ErasePlan, rea
       )
       ofConsumers.push(...letters, ...unlisted.letters, ...queues)
       places.push(...unlisted.letters, table, noticesPlace(erasure), ...letters, ...archives, ...queues)
-      places.push(...(await formerPlaces(erasure, deployment, routes, consumers)))
+      places.push(...(await formerPlaces(erasure, deployment, { routes, consumers }, unlisted)))
       const found: Named<Finding>[] = []
       for (const place of places) {
         const finding = findings.get(place) ?? (await orGap(erasure, place.find()))

@@ -2,28 +2,36 @@
 
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isDenied } from '../errors.js'
-import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
-import type { FullRoute } from '../shared/deployment/listeners.js'
 import { type Inspection, inspect } from '../shared/leftovers/contents.js'
 import { contentsText, dayText, leftoverText } from '../shared/leftovers/describe.js'
-import { findLeftovers } from '../shared/leftovers/find-leftovers.js'
+import {
+  type FoundLeftovers,
+  findLeftovers,
+  type LeftoverSearch,
+} from '../shared/leftovers/find-leftovers.js'
 import { isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
 import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
+import { keepUnlistedEvents } from './unlisted-place.js'
 
 /** DynamoDB deletes an expired item within a few days. Milliseconds. */
 const TTL_DELAY = 3 * 24 * 3_600_000
+
+type Consumers = Pick<LeftoverSearch, 'routes' | 'consumers'>
 
 /** What the role may not look at is only `not checked`, because that is no sign that anything is there. */
 export async function formerPlaces(
   erasure: Erasure,
   deployment: Deployment,
-  routes: readonly FullRoute[],
-  consumers: readonly Consumer[],
+  listed: Consumers,
+  unlisted: Consumers,
 ): Promise<Place[]> {
   const { outbox, options, clock, notes } = erasure
-  const search = { deployment, routes, consumers, options, now: clock.now() }
-  const { leftovers, unread, cutAt } = await findLeftovers(search)
+  const search = { ...listed, deployment, options, now: clock.now() }
+  const own = await findLeftovers(search)
+  const further = await findUnlistedLeftovers(search, unlisted, own)
+  const leftovers = [...own.leftovers, ...further.leftovers]
+  const { unread, cutAt } = further
   for (const { place, stack = outbox.stack, error } of unread)
     notes.notChecked.push({
       place: `what deployments of ${place} left behind`,
@@ -42,14 +50,53 @@ export async function formerPlaces(
     })
   const places: Place[] = []
   for (const leftover of leftovers.filter(({ kind }) => kind !== 'inbox' && kind !== 'source')) {
-    const gaps = await gapsOf(erasure, leftover)
+    const gaps = own.leftovers.includes(leftover)
+      ? await gapsOf(erasure, leftover)
+      : await findUnlistedGaps(erasure, leftover, unlisted)
     const look = async (): Promise<Finding> => ({ events: 0, undelivered: [], gaps })
     places.push({ name: leftoverText(leftover), isOnlyChecked: true, find: look, erase: look })
   }
   return places
 }
 
-async function gapsOf(erasure: Erasure, leftover: Leftover): Promise<string[]> {
+/** Widens the search to these consumers' stacks. Those may be another service's, so only the consumers' own leftovers count. */
+async function findUnlistedLeftovers(
+  search: LeftoverSearch,
+  { routes, consumers }: Consumers,
+  own: FoundLeftovers,
+): Promise<FoundLeftovers> {
+  if (routes.length === 0) return { ...own, leftovers: [] }
+  const all = await findLeftovers({
+    ...search,
+    routes: [...search.routes, ...routes],
+    consumers: [...search.consumers, ...consumers],
+  })
+  const leftovers = all.leftovers.filter(
+    ({ name, consumer }) =>
+      routes.some((route) => route.name === consumer) && !own.leftovers.some((one) => one.name === name),
+  )
+  return { ...all, leftovers }
+}
+
+/** Like the consumer itself, its leftover fails the erasure only if the consumer takes one of the events. */
+async function findUnlistedGaps(
+  erasure: Erasure,
+  leftover: Leftover,
+  { routes }: Consumers,
+): Promise<string[]> {
+  const gaps = await gapsOf(erasure, leftover, ['--consumer-stack', leftover.stack])
+  const patterns = routes.flatMap(({ name, patterns }) => (name === leftover.consumer ? patterns : []))
+  return gaps.length > 0 && erasure.notes.listMatching(patterns).length > 0
+    ? [...gaps, ...keepUnlistedEvents(erasure)]
+    : gaps.flatMap((gap) => unchecked(erasure, leftover, gap))
+}
+
+/** @param flags what `outbox recover` needs to find the leftover */
+async function gapsOf(
+  erasure: Erasure,
+  leftover: Leftover,
+  flags: readonly string[] = [],
+): Promise<string[]> {
   const { clients, outbox, clock } = erasure
   let contents: Inspection
   try {
@@ -65,7 +112,7 @@ async function gapsOf(erasure: Erasure, leftover: Leftover): Promise<string[]> {
     return ['not searched: it may hold events of any aggregate. Delete it once you no longer need it']
   if (contents.count === 0) return leftover.kind === 'table' ? publishedRowGaps(erasure, leftover) : []
   const remedy = isRecoverable(leftover)
-    ? `Run ${recoverText(leftover)} and erase again, or delete it`
+    ? `Run ${recoverText(leftover, flags)} and erase again, or delete it`
     : 'Delete it'
   return [`not searched: ${contentsText(leftover, contents)} of any aggregate. ${remedy}`]
 }

@@ -41,7 +41,7 @@ export class Notes {
   readonly kept: Set<string> = new Set()
   /** What the command could not check. Unlike a gap, this is no sign that anything is there. */
   readonly notChecked: NotChecked[] = []
-  /** The names of the consumers with a dead letter that has the aggregate's name, but may be another service's. */
+  /** The names of the consumers with a dead letter that may or may not be the aggregate's. */
   readonly consumersToCheck: Set<string> = new Set()
   /** Places with copies that the command came across, and does not erase. */
   readonly copies: OtherCopy[] = []

@@ -98,7 +98,7 @@ function reminder({ consumersToCheck, otherConsumers }: ErasePlan): string {
   const names = [...new Set([...consumersToCheck, ...notEmpty.map(({ name }) => name)])]
   return names.length === 0
     ? ''
-    : ` If this outbox has ever used a source that it does not list now, also check ${listFirst(names)}.`
+    : ` If ${listFirst(names)} ever received this outbox's events, also follow docs/personal-data.md#with-an-unlisted-source`
 }
 
 function summary(

@@ -34,12 +34,10 @@ export async function unlistedPlace(
   let hasEvidence = taken.length > 0
   const place: Place = createPlace((letters) => {
     const select = (kind: LetterKind): Letter[] => letters.filter((letter) => classify(letter) === kind)
-    for (const why of describeLetters(select('sameName'), flags)) {
+    for (const why of describeLetters(select('possible'), flags)) {
       notes.addNotChecked(place.name, why)
       notes.consumersToCheck.add(name)
     }
-    if (select('unnamed').length > 0)
-      notes.addNotChecked(place.name, 'it has a dead letter that names no aggregate')
     const verdict = { ours: select('ours'), doubts: describeLetters(select('likely'), flags) }
     hasEvidence ||= verdict.ours.length + verdict.doubts.length > 0
     return verdict
@@ -66,10 +64,9 @@ export async function unlistedPlace(
 /**
  * - `ours`: the table or the archive has the letter's event.
  * - `likely`: the letter has a listed source, or can be one of the aggregate's bare events.
- * - `sameName`: only the aggregate's name matches, and another service can use that name too.
- * - `unnamed`: the letter names no aggregate.
+ * - `possible`: the letter names no aggregate, or has only the aggregate's name, which another service can use too.
  */
-type LetterKind = 'ours' | 'likely' | 'sameName' | 'unnamed' | 'unrelated'
+type LetterKind = 'ours' | 'likely' | 'possible' | 'unrelated'
 
 function createClassifier(
   { aggregate, outbox, notes }: Erasure,
@@ -79,12 +76,13 @@ function createClassifier(
   const takesBareEvent = taken.some(isBare)
   return ({ shown, source, writtenFor }) => {
     const event = notes.published.get(letterId(shown))
-    // Another service can forward an event under its own source, and keep the ID.
-    const isPublished = event !== undefined && (source === undefined || source === event.source)
-    if (writtenFor === undefined) return isPublished || takesBareEvent ? 'likely' : 'unnamed'
+    // Another service can forward an event under its own source or type, and keep the ID.
+    const isPublished =
+      event !== undefined && shown.type === event.type && (source ?? event.source) === event.source
+    if (writtenFor === undefined) return isPublished || takesBareEvent ? 'likely' : 'possible'
     if (!isSameAggregate(writtenFor, aggregate)) return 'unrelated'
     if (isPublished) return 'ours'
-    return source !== undefined && listed.includes(source) ? 'likely' : 'sameName'
+    return source !== undefined && listed.includes(source) ? 'likely' : 'possible'
   }
 }
 
@@ -94,7 +92,7 @@ function describeLetters(letters: readonly Letter[], flags: string): string[] {
   if (ids[0] === undefined) return []
   const show = inlineCommand(`show ${flags} ${eventIdWords(ids[0])}`)
   return [
-    `these dead letters may be the aggregate's: ${listFirst(ids)}. Look at each with ${show}, and drop it only if this outbox sent it`,
+    `these dead letters may be the aggregate's: ${listFirst(ids)}. Look at each with ${show}. Drop it only if this outbox sent it for this aggregate. Otherwise its owner must redrive it`,
   ]
 }
 

@@ -271,7 +271,7 @@ it('fails for a dead letter that names no aggregate only if the aggregate has a 
   expect.soft(await run('erase Thing/bare --yes --undelivered')).toMatchObject({ code: 1, complete: false })
   expect(await run('erase Thing/not-bare --yes')).toMatchObject({
     code: 0,
-    notChecked: notChecked('consumer Books', 'names no aggregate'),
+    notChecked: notChecked('consumer Books', 'only if this outbox sent it for this aggregate'),
   })
 })
 

@@ -63,7 +63,8 @@ async function look({ days = 0, rows = [], reader, mayNot }: Options) {
   const deployment = createDeployment(clients, outbox as unknown as OutboxResources)
   const context = { ...deployment, options: {}, clock, notes, consumers: async () => ({}) }
   const [finding] = [await leftBehind.run(context as unknown as DoctorContext)].flat()
-  const [place] = await formerPlaces(context as unknown as Erasure, deployment, [], [])
+  const none = { routes: [], consumers: [] }
+  const [place] = await formerPlaces(context as unknown as Erasure, deployment, none, none)
   return { ...finding, gaps: (await place?.find())?.gaps, notChecked: notes.notChecked.length }
 }
 
