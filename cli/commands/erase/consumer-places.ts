@@ -6,7 +6,7 @@ import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
-import { findOtherConsumers } from '../shared/deployment/other-consumers.js'
+import { findRemainingConsumers } from '../shared/deployment/remaining-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
 import {
   findUnlistedConsumers,
@@ -87,7 +87,7 @@ async function findRoutes(
     routes: await mapConcurrently(routes, read, { concurrency: CONCURRENT_CONSUMERS }),
     unread,
   })
-  const other = await findOtherConsumers(deployment, known, unlisted)
+  const other = await findRemainingConsumers(deployment, known, unlisted)
   return { listed: await readAll(known), unlisted: await readAll(unlisted), other }
 }
 

@@ -10,7 +10,7 @@ import {
   explainUnsearched,
   findProvenConsumers,
 } from '../shared/deployment/find-consumers.js'
-import { findOtherConsumers } from '../shared/deployment/other-consumers.js'
+import { findRemainingConsumers } from '../shared/deployment/remaining-consumers.js'
 import { CONCURRENT_CONSUMERS, type FoundConsumers } from '../shared/deployment/routes.js'
 import {
   findUnlistedConsumers,
@@ -27,7 +27,7 @@ import { listFirst } from '../text.js'
  * A consumer of only unlisted sources may be another service's, so it counts only if it takes one of the events,
  * or has its dead letter.
  */
-export async function readConsumers(
+export async function readConsumerEvidence(
   deployment: Deployment,
   events: readonly FoundEvent[],
   options: AggregateSearch,
@@ -56,7 +56,7 @@ export async function readConsumers(
   // This is only a hint, so a failure must not make the history incomplete.
   if (events.length === 0)
     hints.push(
-      ...(await findOtherConsumers(deployment, known, unlisted, 'brief').then(describeOthers, () => [])),
+      ...(await findRemainingConsumers(deployment, known, unlisted, 'brief').then(describeOthers, () => [])),
     )
   return consumers
 }

@@ -29,7 +29,7 @@ import { describeDrop, type Outcome } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
 import type { ConsumerOutcome, History, HistoryEvent, HistoryPosition, HistorySkip } from './history.js'
-import { readConsumers, withDeployedPatterns } from './read-consumers.js'
+import { readConsumerEvidence, withDeployedPatterns } from './read-consumers.js'
 
 /**
  * Finds an aggregate's events, and what each consumer did with them. The command and the console both use this.
@@ -51,7 +51,7 @@ export async function readHistory(
   const gaps = new Set([...table.gaps, ...archive.gaps])
   const deployment = createDeployment(clients, outbox)
   const hints: string[] = []
-  const consumers = await readConsumers(
+  const consumers = await readConsumerEvidence(
     deployment,
     [...table.events, ...archive.events],
     options,

@@ -22,8 +22,8 @@ import { findCheckedConsumers } from './checked-consumers.js'
 import { CONCURRENT_BATCHES } from './consumer-reconciler.js'
 import { describeOtherReader, toConsumerResult, toFailedResult } from './consumer-result.js'
 import type { VerifyContext } from './options.js'
-import { findOtherConsumers } from './other-consumers.js'
 import { type ReconciledConsumer, Reconciler } from './reconciler.js'
+import { findUncoveredConsumers } from './uncovered-consumers.js'
 import { findUnpublishedGaps } from './unpublished.js'
 import type { ConsumerResult, Verification } from './verification.js'
 
@@ -66,7 +66,7 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
   await pMap(pages, (page) => reconciler.addEvents(page), { concurrency: CONCURRENT_BATCHES })
   const reconciled = await reconciler.finish(feedback)
   const { typesBySource } = reconciler
-  const others = await findOtherConsumers(context, deployment, {
+  const others = await findUncoveredConsumers(context, deployment, {
     since,
     covered: search.covered,
     typesBySource,

@@ -8,9 +8,9 @@ import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Account } from './deployment.js'
+import { findQueueReaders, MAPPING } from './queue-readers.js'
 import type { ConsumerRoute, FoundConsumers } from './routes.js'
 import { type ConsumerParts, isPart, listConsumerParts } from './stack-constructs.js'
-import { findQueueReaders, MAPPING } from './stack-consumers.js'
 import type { Reach } from './stack-history.js'
 
 export interface ListedConsumer extends ConsumerParts {

@@ -1,5 +1,5 @@
 // The search for consumers that every command uses. The bus leads to each consumer whose rule or subscriber works,
-// whatever its stack. For the others, `consumer-stacks.ts` finds the stacks that can have one, and
+// whatever its stack. For the others, `stacks-to-search.ts` finds the stacks that can have one, and
 // `unconnected-consumers.ts` decides which of their consumers are this outbox's.
 
 import { systemClock } from '../../../../lib/util/clock.js'
@@ -10,18 +10,18 @@ import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueUrl } from '../aws/queues.js'
 import { type Consumer, explainReadError } from './consumer.js'
 import { type ConsumerQueue, describeQueue, isSameQueue, queueName } from './consumer-queue.js'
-import {
-  type ConsumerStacks,
-  findConsumerStacks,
-  type StackOptions,
-  type Unsearched,
-} from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
 import { type BusRule, hasQueue, listAllPatterns, readBusRules } from './listeners.js'
+import { findQueueInStack } from './queue-readers.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
-import { findQueueInStack } from './stack-consumers.js'
 import type { Reach } from './stack-history.js'
+import {
+  type ConsumerStacks,
+  findStacksToSearch,
+  type StackOptions,
+  type Unsearched,
+} from './stacks-to-search.js'
 import { findUnconnected } from './unconnected-consumers.js'
 
 export interface FoundRoute extends ConsumerRoute {
@@ -62,7 +62,7 @@ export async function findConsumers(
   // During a migration, a consumer that has only one route may have lost the other.
   const busCount = outboxBuses(outbox).migration === undefined ? 1 : 2
   const intact = [...subscribed.filter(({ patterns }) => patterns.length >= busCount), ...shared]
-  const { stacks, unsearched } = await findConsumerStacks(
+  const { stacks, unsearched } = await findStacksToSearch(
     deployment,
     intact.map(({ queueArn }) => queueName(queueArn)),
     options,

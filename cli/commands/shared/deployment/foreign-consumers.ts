@@ -5,7 +5,6 @@ import { systemClock } from '../../../../lib/util/clock.js'
 import type { ConsumerOptions } from '../../options.js'
 import type { Consumer } from './consumer.js'
 import { isSameQueue } from './consumer-queue.js'
-import type { StackOptions } from './consumer-stacks.js'
 import {
   describeRoutes,
   findConsumersInStack,
@@ -15,10 +14,11 @@ import {
 } from './consumers-in-stack.js'
 import type { Account, Deployment, Scope } from './deployment.js'
 import { type ConsumerSearch, findConsumers, NoSuchConsumer, namedConsumer } from './find-consumers.js'
+import { findQueueInStack, MAPPING } from './queue-readers.js'
 import type { FoundConsumers } from './routes.js'
 import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
-import { findQueueInStack, MAPPING } from './stack-consumers.js'
 import type { Reach } from './stack-history.js'
+import type { StackOptions } from './stacks-to-search.js'
 import { hasRoute } from './unconnected-consumers.js'
 
 /**

@@ -2,12 +2,12 @@
 // construct lists, so a command that has read rows adds theirs.
 
 import { ENVIRONMENT, parseSources } from '../../../../lib/environment.js'
-import type { StackOptions } from './consumer-stacks.js'
 import type { Deployment } from './deployment.js'
 import { type ConsumerSearch, findProvenConsumers } from './find-consumers.js'
 import { hasQueue } from './listeners.js'
 import type { FoundConsumers } from './routes.js'
 import type { Reach } from './stack-history.js'
+import type { StackOptions } from './stacks-to-search.js'
 
 /** The same deployment, as if its outbox also listed these sources. Both share what they have read. */
 export function withRowSources(deployment: Deployment, sources: readonly string[]): Deployment {

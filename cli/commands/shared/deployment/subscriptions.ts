@@ -10,7 +10,6 @@ import { shellWord } from '../../text.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
 import type { ConsumerAddress } from './consumer.js'
-import { isWorthReporting } from './consumer-stacks.js'
 import { asRulePattern, isSamePattern, mayBeMasked, restoreValues } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
 import type { Subscription } from './expected-delivery.js'
@@ -19,6 +18,7 @@ import { unfoundStacks } from './named-stacks.js'
 import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { normalizePhysicalId, StackHistories } from './stack-histories.js'
 import { parseStackName, type Reach, type StackHistory } from './stack-history.js'
+import { isWorthReporting } from './stacks-to-search.js'
 import {
   buildSubscription,
   buildTimeline,

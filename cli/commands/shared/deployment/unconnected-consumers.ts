@@ -15,7 +15,6 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
-import type { ConsumerStack, StackRelation, Unsearched } from './consumer-stacks.js'
 import { describeRoute, readDeployedRoute } from './consumers-in-stack.js'
 import type { DeployedRoute } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
@@ -23,6 +22,7 @@ import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from '.
 import { mayTakeSources } from './sources.js'
 import { type ConsumerConstruct, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
 import type { Reach } from './stack-history.js'
+import type { ConsumerStack, StackRelation, Unsearched } from './stacks-to-search.js'
 
 interface Candidate extends ConsumerConstruct {
   readonly stack: StackContents

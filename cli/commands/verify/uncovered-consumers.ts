@@ -30,7 +30,7 @@ interface UnlistedConsumer {
 }
 
 /** Finds nothing with `--consumer`. @throws the SDK's error */
-export async function findOtherConsumers(
+export async function findUncoveredConsumers(
   context: VerifyContext,
   deployment: Deployment,
   scope: CheckedScope,

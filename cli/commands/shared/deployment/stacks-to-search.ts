@@ -52,7 +52,7 @@ export function isWorthReporting(relation: StackRelation, error: unknown): boole
  *
  * @param connectedQueues the names of the consumers' queues that the bus leads to
  */
-export async function findConsumerStacks(
+export async function findStacksToSearch(
   deployment: Deployment,
   connectedQueues: readonly string[],
   options: StackOptions,

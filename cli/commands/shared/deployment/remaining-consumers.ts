@@ -19,7 +19,7 @@ import { hasRoute, mayHaveBeenOnBus } from './unconnected-consumers.js'
  * @param unlisted the consumers that the sources of the rows have led to
  * @throws the SDK's error
  */
-export async function findOtherConsumers(
+export async function findRemainingConsumers(
   deployment: Deployment,
   search: Pick<ConsumerSearch, 'routes' | 'unread' | 'stacks'>,
   unlisted: FoundConsumers,
