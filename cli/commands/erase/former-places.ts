@@ -1,6 +1,5 @@
 // The queues, buckets and tables that deployments have left behind. Nothing is erased there, but the report names them.
 
-import { ENVIRONMENT } from '../../../lib/environment.js'
 import { isDenied } from '../errors.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { type Inspection, inspect } from '../shared/leftovers/contents.js'
@@ -11,6 +10,7 @@ import {
   type LeftoverSearch,
 } from '../shared/leftovers/find-leftovers.js'
 import { isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
+import { parseRetention } from '../shared/rows/retention-periods.js'
 import { type Erasure, type Finding, type Place, whyFailed } from './place.js'
 import { keepUnlistedEvents } from './unlisted-place.js'
 
@@ -119,7 +119,7 @@ async function gapsOf(
 
 /** Published rows cannot be counted. But they expire, so a table that the user keeps is not a gap for ever. */
 function publishedRowGaps(erasure: Erasure, leftover: Leftover): string[] {
-  const retention = Number(erasure.outbox.environment[ENVIRONMENT.retentionSeconds] ?? 0) * 1_000
+  const retention = parseRetention(erasure.outbox.environment) ?? 0
   const expiredAt = leftover.leftAt + retention + TTL_DELAY
   return erasure.clock.now() < expiredAt
     ? [

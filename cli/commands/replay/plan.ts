@@ -3,7 +3,6 @@ import type { S3Client } from '@aws-sdk/client-s3'
 import { MAX_ARCHIVE_WAIT } from '../../../lib/archive/archived-event.js'
 import { archiveObjects } from '../../../lib/archive/read-archive.js'
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
-import { ENVIRONMENT } from '../../../lib/environment.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import type { Clock } from '../../../lib/util/clock.js'
@@ -20,6 +19,7 @@ import { filtersOf } from '../filter-options.js'
 import { archiveBucket, hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
+import { parseRetention } from '../shared/rows/retention-periods.js'
 import { originOf, type ReplayOptions } from './options.js'
 
 /** Events per second. */
@@ -144,8 +144,8 @@ export async function originOfRange(
 ): Promise<'archive' | 'rows' | 'both'> {
   // A scan must be asked for, so this throws without an archive.
   archiveBucket(outbox)
-  const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds]) * 1_000
-  if (!(retention > 0)) return 'both'
+  const retention = parseRetention(outbox.environment)
+  if (retention === undefined) return 'both'
   if (until !== undefined && Date.parse(until) <= now - retention - MAX_ARCHIVE_WAIT) return 'archive'
   if (since === undefined || Date.parse(since) < now - retention + MAX_ARCHIVE_WAIT) return 'both'
   return widestOrigin(s3, outbox, { since, until })

@@ -9,6 +9,7 @@ import { type ReplaySource, tally } from '../../replay/source.js'
 import { filterText } from '../filter-options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { parseRetention } from '../shared/rows/retention-periods.js'
 import { bytesText, fieldLines } from '../text.js'
 
 /** A summary of a source, made before the replay reads it. */
@@ -88,9 +89,9 @@ const EVENT_BRIDGE_NOTE =
  * @param now milliseconds since the epoch
  */
 export function archiveLag(environment: OutboxResources['environment'], now: number): string | undefined {
-  const retention = Number(environment[ENVIRONMENT.retentionSeconds])
-  if (!(retention > 0)) return undefined
-  const archivedUntil = new Date(now - retention * 1_000 - MAX_ARCHIVE_WAIT).toISOString()
+  const retention = parseRetention(environment)
+  if (retention === undefined) return undefined
+  const archivedUntil = new Date(now - retention - MAX_ARCHIVE_WAIT).toISOString()
   return `events delivered after ${archivedUntil} are not archived yet. Use --from both to include them`
 }
 
@@ -101,8 +102,10 @@ function expired(
   now: number,
 ): string | undefined {
   if (from !== 'rows' || archive !== undefined || filters.aggregate !== undefined) return undefined
-  const keptSince = now - Number(environment[ENVIRONMENT.retentionSeconds]) * 1_000
-  if (Number.isNaN(keptSince) || Date.parse(filters.since ?? '') >= keptSince) return undefined
+  const retention = parseRetention(environment)
+  if (retention === undefined) return undefined
+  const keptSince = now - retention
+  if (Date.parse(filters.since ?? '') >= keptSince) return undefined
   return `events delivered before ${new Date(keptSince).toISOString()} may have expired, because ${environment[ENVIRONMENT.archiveBucket] ? 'the archive was off' : 'there is no archive'}`
 }
 

@@ -3,7 +3,6 @@
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
 import { type EventSourceMappingConfiguration, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
 import { inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { ATTRIBUTE, KEPT_PREFIX, OWNER } from '../../../../lib/store/layout.js'
 import type { FoundRows } from '../../../../lib/store/scan-rows.js'
@@ -13,6 +12,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import { getItems } from '../aws/get-items.js'
 import { queueAttributes } from '../aws/queues.js'
 import { RECENT } from '../deployment/stack-history.js'
+import { parseRetention } from '../rows/retention-periods.js'
 import {
   describeFormerTable,
   type FormerTable,
@@ -150,7 +150,7 @@ async function inspectSource(
   const sent = await findSentRows(clients, outbox, leftover, GLANCE.scanPages).catch(ignoreDeniedScan)
   const count = waiting.keys.length + sent.keys.length
   // A role that may not scan, or a large table, must not leave `doctor` in doubt for ever.
-  const retention = Number(outbox.environment[ENVIRONMENT.retentionSeconds]) * 1_000
+  const retention = parseRetention(outbox.environment) ?? 0
   const isIncomplete = !(waiting.isComplete && sent.isComplete)
   if (count === 0 && isIncomplete && now - leftover.leftAt < retention)
     throw new CliError('events may have gone out under it since, and only a scan of the whole table can tell')

@@ -25,6 +25,11 @@ const LONGEST_INVOCATION = 15 * 60_000
 /** The construct allows no shorter `retention`. */
 const MIN_RETENTION = 86_400_000
 
+/** How long a function with these variables keeps a published row, in milliseconds. */
+export function parseRetention(variables: OutboxResources['environment']): number | undefined {
+  return Number(variables[ENVIRONMENT.retentionSeconds]) * 1_000 || undefined
+}
+
 /** The time before the outbox was created has no period. */
 export function retentionPeriods(
   { changes, cutAt }: Pick<StackHistory, 'changes' | 'cutAt'>,
@@ -63,7 +68,7 @@ function endOf(change: Change | undefined): number {
 }
 
 function periodOf(from: number, to: number, variables: OutboxResources['environment'] = {}): RetentionPeriod {
-  const retention = Number(variables[ENVIRONMENT.retentionSeconds]) * 1_000 || undefined
+  const retention = parseRetention(variables)
   const isIndexed = retention !== undefined && Boolean(variables[ENVIRONMENT.archiveBucket])
   return { from, to, retention, isIndexed, tableName: variables[ENVIRONMENT.tableName] }
 }
