@@ -48,6 +48,8 @@ const third = await releaseModules<Release & Commands>('0.3.0', ['lib/index', 'l
 const MODULES = ['lib/index', 'cli/commands/shared/events/drop-records']
 const fourth = await releaseModules<Release & Commands>('0.4.0', MODULES)
 const fifth = await releaseModules<Release & Commands>('0.5.0', MODULES)
+const sixth = await releaseModules<Release & Commands>('0.6.0', MODULES)
+const todaysCommands: Commands = { putDropRecord, putSkipRecord, readRecords }
 /** Those before format 3. */
 const RELEASES = [
   ['0.1.0', first],
@@ -60,10 +62,11 @@ it.each([
   [3, '0.3.0', third, third],
   [4, '0.4.0', fourth, fourth],
   [5, '0.5.0', fifth, fifth],
-  [5, "today's code", current, { putDropRecord, putSkipRecord }],
+  [6, '0.6.0', sixth, sixth],
+  [6, "today's code", current, todaysCommands],
 ])('the recording of format %i is what %s writes', async (format, _, release, commands) => {
-  // kept-letters.unit.test.ts checks the keeper, and replay-records.int.test.ts the replays.
-  const { kept: _kept, replays: _replays, ...inTables } = recording(format)
+  // kept-letters.unit.test.ts checks the keeper, and replay-records.int.test.ts the replays. The drop has its own test below.
+  const { kept: _kept, replays: _replays, droppedMissing: _dropped, ...inTables } = recording(format)
   const written = await record(engine, release, commands)
   const marks = format < 4 ? {} : await recordMarks(engine, release, written.rows)
   expect(masked({ ...written, ...marks })).toEqual(masked(inTables))
@@ -75,11 +78,13 @@ describe.each([
   { change: 'an upgrade from 0.3.0', format: 3, before: third, after: current },
   { change: 'an upgrade from 0.4.0', format: 4, before: fourth, after: current },
   { change: 'an upgrade from 0.5.0', format: 5, before: fifth, after: current },
-  { change: 'a rollback to 0.1.0', format: 5, before: current, after: first },
-  { change: 'a rollback to 0.2.0', format: 5, before: current, after: second },
-  { change: 'a rollback to 0.3.0', format: 5, before: current, after: third },
-  { change: 'a rollback to 0.4.0', format: 5, before: current, after: fourth },
-  { change: 'a rollback to 0.5.0', format: 5, before: current, after: fifth },
+  { change: 'an upgrade from 0.6.0', format: 6, before: sixth, after: current },
+  { change: 'a rollback to 0.1.0', format: 6, before: current, after: first },
+  { change: 'a rollback to 0.2.0', format: 6, before: current, after: second },
+  { change: 'a rollback to 0.3.0', format: 6, before: current, after: third },
+  { change: 'a rollback to 0.4.0', format: 6, before: current, after: fourth },
+  { change: 'a rollback to 0.5.0', format: 6, before: current, after: fifth },
+  { change: 'a rollback to 0.6.0', format: 6, before: current, after: sixth },
 ])('after $change', ({ format, before, after }) => {
   it('a consumer continues an aggregate in order, and skips what it handled before', async () => {
     const [table, handled] = [await engine.table(), [] as string[]]
@@ -119,7 +124,7 @@ describe.each([
   })
 })
 
-describe.each([3, 4, 5])("format %i's recording of a held event's copy", (format) => {
+describe.each([3, 4, 5, 6])("format %i's recording of a held event's copy", (format) => {
   const { rows, holding = [] } = recording(format)
   const held = sqsEvent(
     holding.flatMap(({ obHeldBody }) => (obHeldBody ? [JSON.parse(String(obHeldBody))] : [])),
@@ -187,6 +192,23 @@ describe('the recording of a drop and a skip', () => {
     expect(handled).toEqual([3])
     expect(await items(table)).toEqual(expect.arrayContaining(before))
   })
+})
+
+it.each([
+  ['0.3.0', third],
+  ['0.4.0', fourth],
+  ['0.5.0', fifth],
+  ['0.6.0', sixth],
+  ["today's code", todaysCommands],
+])("the recording of a missing event's drop is read and written whole by %s", async (_, commands) => {
+  const { droppedMissing: item = {} } = recording(6)
+  const [, name = ''] = String(item['pk']).split('#')
+  const outbox = { name, ...(await tableWith(engine, [item])) }
+  const { drops } = await commands.readRecords({ documents: outbox.client }, outbox)
+  expect(drops).toMatchObject([{ consumer: 'Shipping', messageId: null, reason: 'Missing' }])
+  expect(drops.map((drop) => commands.putDropRecord(outbox, drop).Item)).toEqual([
+    { ...item, sk: expect.stringContaining(`${drops[0]?.droppedAt}#`) },
+  ])
 })
 
 it.each(RELEASES)(

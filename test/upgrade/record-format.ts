@@ -30,8 +30,8 @@ import {
   write,
 } from './set-up-formats.js'
 
-/** The commands' code that stores something. Releases have it since format 3. */
-export type Commands = Pick<typeof DropRecords, 'putDropRecord' | 'putSkipRecord'>
+/** The commands' code for drops and skips. Releases have it since format 3. */
+export type Commands = Pick<typeof DropRecords, 'putDropRecord' | 'putSkipRecord' | 'readRecords'>
 
 export async function record(engine: Engine, release: Release, commands?: Commands): Promise<Recording> {
   const rows = await write(engine, release, [1, 1, 2])

@@ -1,4 +1,5 @@
 // Format 5 adds the records of `replay --subscribed` and `verify --resend`. Its recording has the older kinds too.
+// Format 6 adds the records of `redrive --consumer`.
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { assertIsReplay } from '../../cli/commands/replay/replay.js'
@@ -16,7 +17,9 @@ const engine = setUpFormats()
 const MODULES = ['cli/replay/replay-records', 'cli/replay/filters']
 const fourth = await releaseModules<Release & typeof Filters>('0.4.0', MODULES)
 const fifth = await releaseModules<Release & typeof Filters>('0.5.0', MODULES)
-const { replays = {} } = recording(5)
+const sixth = await releaseModules<Release>('0.6.0', MODULES)
+const { replays: redrives = {} } = recording(6)
+const replays = { ...recording(5).replays, ...redrives }
 
 function openRecords(release: Release, table: EngineTable, kind: string): current.ReplayRecords {
   const [, outboxName = ''] = String(replays[kind]?.['pk']).split('#')
@@ -30,10 +33,10 @@ async function read(release: Release, kind: string) {
 }
 
 describe.each(Object.entries(replays))('the recorded replay %s', (kind, item) => {
-  it("is read and written by today's code as by 0.5.0", async () => {
+  it("is read and written by today's code as by 0.5.0 and 0.6.0", async () => {
     const record = await read(fifth, kind)
     expect(await read(current, kind)).toEqual(record)
-    for (const release of [fifth, current]) {
+    for (const release of [fifth, sixth, current]) {
       const table = await engine.table()
       await openRecords(release, table, kind).create(record)
       expect(await items(table)).toEqual([item])
@@ -68,6 +71,15 @@ it('a resend is not resumed today, and matches no event of its range in 0.4.0', 
   expect(fourth.matchesFilters(event, { ...filters, context: undefined })).toBe(true)
   expect(fourth.matchesFilters(event, filters)).toBe(false)
 })
+
+it.each(Object.entries(redrives))(
+  'the recorded %s is read whole for `verify`, and is not resumed',
+  async (kind, item) => {
+    expect(current.parseReplayRecords([item])).toEqual([item['outboxReplay']])
+    const record = await read(current, kind)
+    expect(() => assertIsReplay(record)).toThrow('what is left to redrive')
+  },
+)
 
 it("earlier releases list a consumer's redrive, and would send no event if they resumed it", async () => {
   const { redrive, table: mocked, outbox } = setUpDeadLetters([dead('a1')])

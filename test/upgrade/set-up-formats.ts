@@ -42,8 +42,10 @@ export interface Recording {
   readonly recovered?: readonly Item[]
   /** Since format 4: a dead letter in the bucket. test/dead-letter has format 3's. */
   readonly kept?: { readonly key: string; readonly content: string }
-  /** Since format 5: each kind of record that `replay` and `verify --resend` wrote in a local cloud. */
+  /** What the commands wrote in a local cloud: `replay` and `verify --resend` in format 5, and `redrive` in format 6. */
   readonly replays?: Readonly<Record<string, Item>>
+  /** Since format 6: what `drop` wrote in a local cloud for an event that never reached its consumer. */
+  readonly droppedMissing?: Item
 }
 
 export const NOW = 4_000_000_000_000
