@@ -22,6 +22,8 @@ export interface BacklogCounts {
 export interface Backlog extends BacklogCounts {
   /** When the oldest pending event was written, in milliseconds since the epoch. */
   readonly oldestPending: number | undefined
+  /** When the first scheduled event is due, or was. Milliseconds since the epoch. */
+  readonly firstScheduled?: number
   /** The figures that may be too low, because not all rows could be read. */
   readonly lowerBounds: readonly BacklogFigure[]
   /** Index partitions that are known to have no rows. */
@@ -63,6 +65,7 @@ interface CountOptions {
 interface PartitionCount extends IndexCount {
   /** When the oldest pending event was written, in milliseconds since the epoch. */
   readonly oldest?: number
+  readonly firstScheduled?: number
   /** An older row may be among those that were not read. */
   readonly mayHaveOlder?: true
 }
@@ -135,6 +138,35 @@ export function pendingSince({ key, shard, due }: IndexEntry): number | undefine
   return Number.isNaN(writtenAt) ? undefined : writtenAt
 }
 
+/** An event that was scheduled for the past has only waited since it was created. */
+function scheduledFor({ key, shard, due }: IndexEntry): number | undefined {
+  if (ownerOf(shard) !== OWNER.schedule || Number.isNaN(fenceTime(due))) return undefined
+  return Math.max(fenceTime(due), eventTime(rowIdentity(key)?.eventId ?? '') ?? 0)
+}
+
+/** The longest waits for delivery, in milliseconds. Each is undefined if no such event waits. */
+interface Waits {
+  readonly pending: number | undefined
+  /** A scheduled event waits from its due time. */
+  readonly overdue: number | undefined
+  /** The longer of the two, which the metric `OldestPendingAge` reports. */
+  readonly longest: number | undefined
+}
+
+export function measureWaits(
+  { oldestPending, firstScheduled }: Pick<Backlog, 'oldestPending' | 'firstScheduled'>,
+  now: number,
+): Waits {
+  const dueAt = firstScheduled !== undefined && firstScheduled <= now ? firstScheduled : undefined
+  const since = (time: number | undefined): number | undefined =>
+    time === undefined ? undefined : Math.max(0, now - time)
+  return {
+    pending: since(oldestPending),
+    overdue: since(dueAt),
+    longest: since(earliest([oldestPending, dueAt])),
+  }
+}
+
 /**
  * Finds rows whose owner, shard or due time was edited so that no query finds them. They would wait forever. Rows that
  * belong to another Region are left to that Region.
@@ -149,8 +181,9 @@ export function findStrays(entries: readonly IndexEntry[], region: string): RowK
 
 async function countPartition(index: OwnerIndex, owner: Owner, shard: string): Promise<PartitionCount> {
   switch (owner) {
-    case OWNER.relay: {
-      // The first row is the oldest.
+    case OWNER.relay:
+    case OWNER.schedule: {
+      // The index sorts by due time, so the first row has waited longest.
       const first = countEntries((await index.page({ shard, limit: 1 })).entries)
       return first.count === 0 ? first : { ...first, ...(await index.count(shard, COUNT_PAGES)) }
     }
@@ -172,7 +205,12 @@ async function countPartition(index: OwnerIndex, owner: Owner, shard: string): P
 }
 
 function countEntries(entries: readonly IndexEntry[]): PartitionCount {
-  return { count: entries.length, isComplete: true, oldest: earliest(entries.map(pendingSince)) }
+  return {
+    count: entries.length,
+    isComplete: true,
+    oldest: earliest(entries.map(pendingSince)),
+    firstScheduled: earliest(entries.map(scheduledFor)),
+  }
 }
 
 function addUp(partitions: readonly Partition[]): Backlog {
@@ -186,6 +224,7 @@ function addUp(partitions: readonly Partition[]): Backlog {
   return {
     ...total(({ count }) => count),
     oldestPending: earliest(partitions.map(({ oldest }) => oldest)),
+    firstScheduled: earliest(partitions.map(({ firstScheduled }) => firstScheduled)),
     lowerBounds: FIGURES.filter((figure) => truncated[figure] > 0),
     empty: new Set(
       partitions.filter(({ count, isComplete }) => count === 0 && isComplete).map(({ shard }) => shard),

@@ -5,6 +5,7 @@ import {
   countBacklog,
   findStrays,
   MAX_SCANNED,
+  measureWaits,
   UNPUBLISHED_OWNERS,
 } from '../store/backlog.js'
 import { type IndexCursor, type IndexEntry, type OwnerIndex, rotatedShards } from '../store/owner-index.js'
@@ -70,10 +71,11 @@ export class BacklogMetrics {
   /** An incomplete count emits no 0, because that could be wrong and would silence an alarm. */
   #emit(backlog: Backlog): void {
     const { clock, telemetry } = this.#options
-    const { oldestPending, lowerBounds } = backlog
+    const { lowerBounds } = backlog
     const isComplete = lowerBounds.length === 0
-    const age = oldestPending === undefined ? 0 : Math.max(0, clock.now() - oldestPending)
-    if (isComplete || oldestPending !== undefined) telemetry.seconds(METRIC.oldestPendingAge, age / 1_000)
+    const { longest } = measureWaits(backlog, clock.now())
+    if (longest !== undefined || !lowerBounds.includes('oldestPendingAge'))
+      telemetry.seconds(METRIC.oldestPendingAge, (longest ?? 0) / 1_000)
     for (const [metric, value] of [
       [METRIC.pending, backlog.pending],
       [METRIC.scheduled, backlog.scheduled],

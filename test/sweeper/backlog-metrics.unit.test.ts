@@ -144,7 +144,28 @@ describe.each([
     expect(age).toBe(3 * HOUR)
   })
 
-  it('ignores scheduled and dead rows', async () => {
+  it('counts an overdue scheduled row from its due time', async () => {
+    const age = await ageOf((setup) => {
+      setup.write(OWNER.schedule, [idAt(-3 * HOUR)], HOUR)
+      setup.write(OWNER.schedule, [idAt(-2 * HOUR)], -7 * MINUTE)
+      setup.write(OWNER.relay, ['b1'], -5 * MINUTE)
+    })
+    expect(age).toBe(7 * MINUTE)
+  })
+
+  it('counts a row that was scheduled for the past from its creation', async () => {
+    expect(await ageOf((setup) => setup.write(OWNER.schedule, [idAt(-SECOND)], -HOUR))).toBe(SECOND)
+  })
+
+  it('returns to 0 although there are too many scheduled rows to count', async () => {
+    const age = await ageOf((setup) => {
+      setup.index.countPage = 2
+      setup.write(OWNER.schedule, idsOf('a', 9), HOUR)
+    })
+    expect(age).toBe(0)
+  })
+
+  it('ignores dead rows, and scheduled ones that are not due', async () => {
     const age = await ageOf((setup) => {
       setup.write(OWNER.schedule, [idAt(-2 * HOUR)], HOUR)
       setup.write(OWNER.operator, [idAt(-4 * HOUR)], -HOUR, dead)

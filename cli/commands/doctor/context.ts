@@ -24,7 +24,9 @@ export interface DoctorContext extends Deployment {
   readonly options: ConsumerOptions
   readonly region: string
   readonly clock: Clock
-  readonly backlog: () => Promise<Pick<Backlog, 'pending' | 'oldestPending' | 'dead' | 'noticesWaiting'>>
+  readonly backlog: () => Promise<
+    Pick<Backlog, 'pending' | 'oldestPending' | 'firstScheduled' | 'dead' | 'noticesWaiting'>
+  >
   readonly sample: () => Promise<IndexSample>
   readonly subscribers: () => Promise<Subscribers>
   /** Those that subscribe to the outbox's source. @throws CliError or the SDK's error when they cannot be listed */

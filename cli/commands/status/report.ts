@@ -20,8 +20,10 @@ export function stackStatusReport(status: StackStatus): Report {
 function statusLines(status: Status): string[] {
   const { queues, table } = status
   const least = (figure: BacklogFigure): string => (status.lowerBounds.includes(figure) ? ' or more' : '')
+  const overdue =
+    status.overdueAge === undefined ? '' : `, the first is ${ageText(status.overdueAge)} overdue`
   const oldest =
-    status.oldestPendingAge === null
+    status.oldestPendingAge === null || status.oldestPendingAge === status.overdueAge
       ? ''
       : `, the oldest for ${ageText(status.oldestPendingAge)}${least('oldestPendingAge')}`
   const rows: readonly (readonly [string, string])[] = [
@@ -29,7 +31,7 @@ function statusLines(status: Status): string[] {
     ...pauseRows(status),
     ['pending', `${status.pending}${least('pending')}${oldest}`],
     ['retrying', `${status.retrying}${least('retrying')}`],
-    ['scheduled', `${status.scheduled}${least('scheduled')}`],
+    ['scheduled', `${status.scheduled}${least('scheduled')}${overdue}`],
     ['dead', `${status.dead}${least('dead')}`],
     ['unsent notices', `${status.noticesWaiting}${least('noticesWaiting')}`],
     ['waiting for archive', `${status.waitingForArchive}${least('waitingForArchive')}`],

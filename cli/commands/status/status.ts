@@ -1,5 +1,5 @@
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
-import type { BacklogCounts, BacklogFigure } from '../../../lib/store/backlog.js'
+import { type BacklogCounts, type BacklogFigure, measureWaits } from '../../../lib/store/backlog.js'
 import { OWNER_INDEX } from '../../../lib/store/layout.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import type { Clock } from '../../../lib/util/clock.js'
@@ -19,8 +19,10 @@ import { readBacklog } from '../shared/rows/read-backlog.js'
 export interface Status extends BacklogCounts, ConsumerStatuses {
   readonly outbox: string
   readonly region: string
-  /** Seconds since the oldest pending event was written. Null if no event is pending. */
+  /** Seconds that the oldest pending or overdue event has waited. Null if there is none. */
   readonly oldestPendingAge: number | null
+  /** Seconds since the first scheduled event fell due. Absent if none is overdue. */
+  readonly overdueAge?: number
   /** False if some figures are lower bounds. The name `isWhole` stays because it appears in the `--json` output. */
   readonly isWhole: boolean
   /** The figures that may be too low, because not all rows were read. */
@@ -74,12 +76,17 @@ export async function readStatus(
   // This comes first, so that a missing table is reported as such.
   const table = await deployment.table()
   const index = new OwnerIndex(clients.documents, outbox)
-  const { pending, oldestPending: oldest, lowerBounds, ...otherCounts } = await readBacklog(index, region)
+  const { pending, oldestPending, firstScheduled, lowerBounds, ...otherCounts } = await readBacklog(
+    index,
+    region,
+  )
+  const { longest, overdue } = measureWaits({ oldestPending, firstScheduled }, clock.now())
   return {
     outbox: outbox.name,
     region,
     pending,
-    oldestPendingAge: oldest === undefined ? null : Math.max(0, Math.round((clock.now() - oldest) / 1_000)),
+    oldestPendingAge: longest === undefined ? null : Math.round(longest / 1_000),
+    ...(overdue !== undefined && { overdueAge: Math.round(overdue / 1_000) }),
     ...otherCounts,
     isWhole: lowerBounds.length === 0,
     lowerBounds,

@@ -39,7 +39,13 @@ export function takeover(
             'Set --from to the lost Region and --region to a working one',
         )
       const index = new OwnerIndex(clients.documents, outbox)
-      const { lowerBounds, oldestPending: _oldest, empty: _empty, ...rows } = await countBacklog(index, from)
+      const {
+        lowerBounds,
+        oldestPending: _oldest,
+        firstScheduled: _first,
+        empty: _empty,
+        ...rows
+      } = await countBacklog(index, from)
       return {
         place: { outbox: outbox.name, from, to },
         rows,

@@ -41,7 +41,10 @@ export abstract class OutboxMetrics extends Construct {
     return this.metric(METRIC.published, props)
   }
 
-  /** Milliseconds from an event's `occurredAt` to PUBLISHED. @default - the 99th percentile, over 5 minutes */
+  /**
+   * Milliseconds from an event's `occurredAt` to PUBLISHED. That includes a scheduled event's planned delay.
+   * @default - the 99th percentile, over 5 minutes
+   */
   metricPublishLatency(props?: MetricOptions): Metric {
     return this.metric(METRIC.publishLatency, props)
   }
@@ -142,7 +145,11 @@ export abstract class OutboxMetrics extends Construct {
     return this.metric(METRIC.sweepIncomplete, props)
   }
 
-  /** Seconds that the oldest event has waited for its delivery. @default - the maximum, over 5 minutes */
+  /**
+   * Seconds that the oldest event has waited for its delivery. A scheduled event counts from its due time until the
+   * sweeper first tries it, and then from its creation.
+   * @default - the maximum, over 5 minutes
+   */
   metricOldestPendingAge(props?: MetricOptions): Metric {
     return this.metric(METRIC.oldestPendingAge, props)
   }

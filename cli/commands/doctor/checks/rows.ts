@@ -1,5 +1,5 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
-import { findStrays } from '../../../../lib/store/backlog.js'
+import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
 import { groupBy } from '../../../../lib/util/collections.js'
@@ -70,14 +70,19 @@ const LATE = 5 * 60
 export const oldPending: Check = {
   name: 'pending events',
   run: async ({ backlog, clock }) => {
-    const { pending, oldestPending } = await backlog()
-    const age = oldestPending === undefined ? 0 : Math.round((clock.now() - oldestPending) / 1_000)
-    return age < LATE
-      ? ok(`${pending}, none older than ${ageText(LATE)}`)
-      : problem(
-          `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`,
-          `docs/operations.md#oldest-pending-age; ${inlineCommand('list --status pending')}`,
-        )
+    const counted = await backlog()
+    const { pending } = counted
+    const waits = measureWaits(counted, clock.now())
+    const [age, overdue] = [
+      Math.round((waits.pending ?? 0) / 1_000),
+      Math.round((waits.overdue ?? 0) / 1_000),
+    ]
+    const late = (what: string, status: string): Answer =>
+      problem(what, `docs/operations.md#oldest-pending-age; ${inlineCommand(`list --status ${status}`)}`)
+    if (age >= LATE)
+      return late(`${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`, 'pending')
+    if (overdue >= LATE) return late(`A scheduled event is ${ageText(overdue)} overdue`, 'scheduled')
+    return ok(`${pending}, none older than ${ageText(LATE)}`)
   },
 }
 
