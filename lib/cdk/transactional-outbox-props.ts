@@ -204,7 +204,8 @@ export interface TransactionalOutboxProps extends NetworkProps {
   readonly redrive?: FunctionProps
   /**
    * Alarms for every problem that needs your attention, and an optional dashboard. `false` turns both off.
-   * @default - alarms that notify nobody, no dashboard
+   * A small team can start with `{ topic, alarms: 'essential' }`.
+   * @default - all alarms, which notify nobody, and no dashboard
    */
   readonly monitoring?: false | MonitoringProps
   /**

@@ -86,7 +86,7 @@ interface OutboxAlarmsProps {
 
 interface OwnAlarmsProps {
   /**
-   * Who the consumer's alarms notify. `false` creates no alarms.
+   * Which alarms the consumer has, and who they notify. `false` creates no alarms.
    * @default - alarms change state, but notify nobody, and synth warns about that
    */
   readonly monitoring?: ConsumerMonitoringProps | false

@@ -117,7 +117,7 @@ const NESTED_PROPS: Readonly<Record<string, readonly string[]>> = {
   inbox: ['table', 'tableHas', 'keys', 'ttlAttribute', 'ttl'],
   retry: ['giveUpAfter', 'backoffBase', 'backoffCap', 'keepDeadLettersFor'],
   hold: ['deadline', 'retryAfter'],
-  monitoring: ['topic', 'notifyWhenOk'],
+  monitoring: ['topic', 'notifyWhenOk', 'alarms'],
 }
 
 const IN_DEFINITION = 'the definition decides that. Set it in `defineConsumer`.'

@@ -4,11 +4,16 @@ import { Names } from 'aws-cdk-lib'
 import { Construct, type IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { assertPropTypes, CONSTRUCT, invalidConfiguration, warnAtSynth } from '../synth/validation.js'
+import { AlarmGroup, listLeftOutAlarms } from './alarm-group.js'
 import { type ConsumerAlarms, consumerAlarms, subscriberAlarms } from './alarms.js'
 import type { AlarmOwner } from './description.js'
-import { makeAlarms, notify, prepareTopic } from './make-alarms.js'
+import { notify, prepareTopic } from './make-alarms.js'
 import { OutboxMetrics } from './metrics.js'
-import { type ConsumerMonitoringProps, type MonitoredConsumer, validateNotified } from './monitoring-props.js'
+import {
+  type ConsumerMonitoringProps,
+  type MonitoredConsumer,
+  validateAlarmProps,
+} from './monitoring-props.js'
 import { retryAlarms } from './retry-alarms.js'
 import { noteDefinition, reportSilentAlarms } from './silent-alarms.js'
 
@@ -18,7 +23,7 @@ const OWNER_MAX_CHARACTERS = 200
 interface AlarmsOfConsumer {
   /** The construct that holds them. */
   readonly scope: Construct
-  readonly alarms: ConsumerAlarms
+  readonly group: AlarmGroup<ConsumerAlarms>
   /** Who reports at synth if they notify nobody: the consumer, or the monitoring that watches it. */
   readonly watcher: IConstruct
   /** Not set if the consumer knows only a bus, and no monitoring watches it. */
@@ -31,14 +36,18 @@ const alarmsOf = new WeakMap<MonitoredConsumer, AlarmsOfConsumer>()
 export function watchConsumer(
   consumer: MonitoredConsumer,
   watcher: IConstruct,
+  monitoring: ConsumerMonitoringProps,
   outbox?: OutboxMetrics,
 ): AlarmsOfConsumer {
-  const watched = { ...(alarmsOf.get(consumer) ?? createAlarms(consumer)), watcher, outbox }
+  const watched = { ...(alarmsOf.get(consumer) ?? createAlarms(consumer, monitoring)), watcher, outbox }
   alarmsOf.set(consumer, watched)
   return watched
 }
 
-function createAlarms(consumer: MonitoredConsumer): Omit<AlarmsOfConsumer, 'watcher'> {
+function createAlarms(
+  consumer: MonitoredConsumer,
+  monitoring: ConsumerMonitoringProps,
+): Omit<AlarmsOfConsumer, 'watcher'> {
   const { consumerName, subscriber, retries, handler } = consumer
   const owner: AlarmOwner = {
     name: Names.uniqueResourceName(consumer, { maxLength: OWNER_MAX_CHARACTERS, separator: '-' }),
@@ -46,12 +55,12 @@ function createAlarms(consumer: MonitoredConsumer): Omit<AlarmsOfConsumer, 'watc
     handler,
   }
   const scope = new Construct(consumer, 'Alarms')
-  const alarms = {
-    ...makeAlarms(scope, owner, consumerAlarms(consumer)),
-    ...(retries === undefined ? {} : makeAlarms(scope, owner, retryAlarms(consumer, retries))),
-    ...(subscriber === undefined ? {} : makeAlarms(scope, owner, subscriberAlarms(consumerName, subscriber))),
+  const plans = {
+    ...consumerAlarms(consumer),
+    ...(retries && retryAlarms(consumer, retries)),
+    ...(subscriber && subscriberAlarms(consumerName, subscriber)),
   }
-  return { scope, alarms }
+  return { scope, group: new AlarmGroup<ConsumerAlarms>(scope, owner, plans, listLeftOutAlarms(monitoring)) }
 }
 
 interface MonitoringOutbox extends OutboxMetrics {
@@ -94,14 +103,15 @@ function assertMonitoring(consumer: IConstruct, outbox: object | undefined, moni
       'Expected `monitoring` to be `false` or an object such as `{ topic }`',
     ])
   assertPropTypes(consumer, { monitoring }, { 'monitoring.topic': CONSTRUCT })
-  const errors = validateNotified(consumer, monitoring, 'the consumer')
+  const errors = validateAlarmProps(consumer, monitoring, 'the consumer')
   if (errors.length > 0) throw invalidConfiguration(consumer, errors)
 }
 
 function createOwnAlarms(consumer: MonitoredConsumer, monitoring: ConsumerMonitoringProps): ConsumerAlarms {
-  const { scope, alarms } = watchConsumer(consumer, consumer)
+  const { scope, group } = watchConsumer(consumer, consumer, monitoring)
+  const { alarms } = group
   if (monitoring.topic !== undefined) prepareTopic(scope, monitoring.topic)
-  notify(Object.values(alarms), monitoring)
+  group.onEach((alarm) => notify(alarm, monitoring))
   reportSilentAlarms(consumer, () => ({
     deadLetterAlarms:
       alarmsOf.get(consumer)?.watcher === consumer

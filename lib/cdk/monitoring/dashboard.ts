@@ -18,7 +18,8 @@ import { handlerMetric, queueDepth, type TableDimensions, tableMetric } from './
 import type { MonitoredConsumer, MonitoredOutbox } from './monitoring-props.js'
 
 interface DashboardParts {
-  readonly alarms: readonly Alarm[]
+  /** The widget reads this list at synth, so it also shows an alarm that is added later. */
+  readonly alarms: Alarm[]
   readonly consumers: ConsumerRow
   /** The metric that the heartbeat alarm watches. */
   readonly heartbeat: IMetric
@@ -41,9 +42,7 @@ export function outboxDashboard(
   const { indexName: GlobalSecondaryIndexName } = OUTBOX_INDEX
   // No fixed name: dashboard names are account-wide, and the same stack may be deployed in two Regions.
   const dashboard = new Dashboard(scope, 'Dashboard')
-  dashboard.addWidgets(
-    new AlarmStatusWidget({ title: outbox.outboxName, alarms: [...alarms], width: WIDTH, height: 3 }),
-  )
+  dashboard.addWidgets(new AlarmStatusWidget({ title: outbox.outboxName, alarms, width: WIDTH, height: 3 }))
   dashboard.addWidgets(
     ...graphRow({
       'Waiting: events': { left: [outbox.metricPending(), outbox.metricScheduled()] },

@@ -10,18 +10,8 @@ import type { ConsumerMonitoringProps } from './monitoring-props.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
 import { allowAlarms } from './topic-policy.js'
 
-/** Creates the alarms `<owner>-<name>`, so that a notification shows at once which outbox or consumer it is about. */
-export function makeAlarms<Name extends string>(
-  scope: Construct,
-  owner: AlarmOwner,
-  plans: Readonly<Record<Name, AlarmPlan>>,
-): Readonly<Record<Name, Alarm>> {
-  const made: Partial<Record<Name, Alarm>> = {}
-  for (const name in plans) made[name] = makeAlarm(scope, owner, name, plans[name])
-  return made as Record<Name, Alarm>
-}
-
-function makeAlarm(scope: Construct, owner: AlarmOwner, name: string, plan: AlarmPlan): Alarm {
+/** Creates the alarm `<owner>-<name>`, so that a notification shows at once which outbox or consumer it is about. */
+export function makeAlarm(scope: Construct, owner: AlarmOwner, name: string, plan: AlarmPlan): Alarm {
   const anchor = kebabCase(name)
   const alarm: Alarm = new Alarm(scope, `${name.charAt(0).toUpperCase()}${name.slice(1)}`, {
     alarmName: `${owner.name}-${anchor}`,
@@ -57,15 +47,13 @@ export function prepareTopic(scope: Construct, topic: ITopic): void {
 /** The actions that `notify` has given an alarm, as the state and the topic's ARN. */
 const actionsOf = new WeakMap<Alarm, Set<string>>()
 
-/** Makes the alarms notify the topic, if there is one. An alarm never gets the same action twice. */
-export function notify(alarms: readonly Alarm[], { topic, notifyWhenOk }: ConsumerMonitoringProps): void {
+/** Makes the alarm notify the topic, if there is one. An alarm never gets the same action twice. */
+export function notify(alarm: Alarm, { topic, notifyWhenOk }: ConsumerMonitoringProps): void {
   if (topic === undefined) return
-  for (const alarm of alarms) {
-    const actions = actionsOf.get(alarm) ?? new Set()
-    const [onAlarm, onOk] = [`ALARM ${topic.topicArn}`, `OK ${topic.topicArn}`]
-    const action: IAlarmAction = { bind: () => ({ alarmActionArn: alarmTopicArn(alarm, topic) }) }
-    if (!actions.has(onAlarm)) alarm.addAlarmAction(action)
-    if (notifyWhenOk && !actions.has(onOk)) alarm.addOkAction(action)
-    actionsOf.set(alarm, new Set([...actions, onAlarm, ...(notifyWhenOk ? [onOk] : [])]))
-  }
+  const actions = actionsOf.get(alarm) ?? new Set()
+  const [onAlarm, onOk] = [`ALARM ${topic.topicArn}`, `OK ${topic.topicArn}`]
+  const action: IAlarmAction = { bind: () => ({ alarmActionArn: alarmTopicArn(alarm, topic) }) }
+  if (!actions.has(onAlarm)) alarm.addAlarmAction(action)
+  if (notifyWhenOk && !actions.has(onOk)) alarm.addOkAction(action)
+  actionsOf.set(alarm, new Set([...actions, onAlarm, ...(notifyWhenOk ? [onOk] : [])]))
 }

@@ -19,6 +19,7 @@ import {
   seconds,
   validateDuration,
   validateInteger,
+  validationError,
 } from '../synth/validation.js'
 import type { NightlyCheck } from '../verifier.js'
 import type { ConsumerPace } from './consumer-pace.js'
@@ -27,6 +28,13 @@ import { validateTopic } from './topic.js'
 
 /** Who gets notified, and when. CloudWatch charges for each alarm. https://aws.amazon.com/cloudwatch/pricing/ */
 export interface MonitoringProps {
+  /**
+   * Which alarms to create. `'essential'` keeps those that you need to hear of every late or endangered event, and
+   * `outbox doctor` then finds the cause. `'all'` adds an alarm for each cause, and for further dead letters.
+   * docs/alarms.md compares them. The outbox's choice also applies to its consumers, in every stack.
+   * @default 'all'
+   */
+  readonly alarms?: 'essential' | 'all'
   /**
    * The topic that every alarm notifies. It must be a standard topic in the outbox's Region.
    *
@@ -54,13 +62,13 @@ export interface MonitoringProps {
   readonly oldestPendingAge?: Duration
   /**
    * Raises an alarm when the relay is further behind than this. Use whole seconds, from 1 second to
-   * `relay.maxRecordAge`. Older events are left to the sweeper.
+   * `relay.maxRecordAge`. Older events are left to the sweeper. Setting it adds this alarm to the essential ones.
    * @default - 5 minutes, or half of `relay.maxRecordAge` if that is shorter
    */
   readonly iteratorAge?: Duration
   /**
    * Raises an alarm when the relay hands more than this many events to the sweeper within 5 minutes. A whole number, 0
-   * or more.
+   * or more. Setting it adds this alarm to the essential ones.
    * @default 100
    */
   readonly handedOver?: number
@@ -75,8 +83,8 @@ export interface MonitoringProps {
   readonly lasting?: Duration
 }
 
-/** Who the alarms of a consumer notify, if it knows only a bus. The topic must be in the consumer's Region. */
-export type ConsumerMonitoringProps = Pick<MonitoringProps, 'topic' | 'notifyWhenOk'>
+/** The alarms of a consumer that knows only a bus, and who they notify. The topic must be in the consumer's Region. */
+export type ConsumerMonitoringProps = Pick<MonitoringProps, 'alarms' | 'topic' | 'notifyWhenOk'>
 
 /** Props of a standalone `OutboxMonitoring`. */
 export interface OutboxMonitoringProps extends MonitoringProps {
@@ -156,6 +164,7 @@ export const MONITORING_PROP_TYPES: PropTypes = {
 
 /** What the user asked for, with every default filled in. */
 export interface MonitoringSettings {
+  readonly alarms: 'essential' | 'all'
   readonly topic: ITopic | undefined
   readonly notifyWhenOk: boolean
   readonly dashboard: boolean
@@ -171,6 +180,7 @@ export function monitoringSettings({ outbox, ...props }: OutboxMonitoringProps):
   const pendingAge = defaultPendingAgeSeconds(seconds(outbox.sweepInterval))
   const iteratorAge = defaultIteratorAgeSeconds(seconds(outbox.maxRecordAge))
   return {
+    alarms: props.alarms ?? 'all',
     topic: props.topic,
     notifyWhenOk: props.notifyWhenOk ?? false,
     dashboard: props.dashboard ?? false,
@@ -195,13 +205,13 @@ function defaultIteratorAgeSeconds(maxRecordAgeSeconds: number): number {
 export function validateMonitoring(
   scope: IConstruct,
   { sweepInterval, maxRecordAge, monitoring }: MonitoredOutbox,
-  { topic, notifyWhenOk, oldestPendingAge, iteratorAge, handedOver, lasting }: MonitoringSettings,
+  { alarms, topic, notifyWhenOk, oldestPendingAge, iteratorAge, handedOver, lasting }: MonitoringSettings,
 ): string[] {
   return [
     ...(monitoring === undefined
       ? []
       : ['Expected `outbox` to be built with `monitoring: false`, got one that already has alarms']),
-    ...validateNotified(scope, { topic, notifyWhenOk }, 'the outbox'),
+    ...validateAlarmProps(scope, { alarms, topic, notifyWhenOk }, 'the outbox'),
     ...validateDuration(
       'oldestPendingAge',
       oldestPendingAge,
@@ -222,12 +232,15 @@ export function validateMonitoring(
 }
 
 /** @param whose the owner of the alarms, such as `the outbox` */
-export function validateNotified(
+export function validateAlarmProps(
   scope: IConstruct,
-  { topic, notifyWhenOk }: ConsumerMonitoringProps,
+  { alarms, topic, notifyWhenOk }: ConsumerMonitoringProps,
   whose: string,
 ): string[] {
   return [
+    ...([undefined, 'essential', 'all'].includes(alarms)
+      ? []
+      : [validationError('alarms', "be 'essential' or 'all'", alarms as string)]),
     ...validateTopic(scope, topic, whose),
     ...(notifyWhenOk && topic === undefined
       ? [

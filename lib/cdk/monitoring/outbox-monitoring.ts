@@ -1,8 +1,9 @@
 import { Stack } from 'aws-cdk-lib'
-import type { Dashboard } from 'aws-cdk-lib/aws-cloudwatch'
+import type { Alarm, Dashboard } from 'aws-cdk-lib/aws-cloudwatch'
 import { Construct } from 'constructs'
 import { acknowledgeFindings } from '../synth/cdk-nag.js'
 import { assertPropTypes, invalidConfiguration } from '../synth/validation.js'
+import { AlarmGroup, listLeftOutAlarms } from './alarm-group.js'
 import {
   alarmPeriods,
   archiveDelayAlarm,
@@ -15,7 +16,7 @@ import {
 import { watchConsumer } from './consumer-monitoring.js'
 import { ConsumerRow, outboxDashboard } from './dashboard.js'
 import { heartbeatMetric, orderFirstHeartbeat } from './heartbeat.js'
-import { makeAlarms, notify, prepareTopic } from './make-alarms.js'
+import { notify, prepareTopic } from './make-alarms.js'
 import {
   MONITORING_PROP_TYPES,
   type MonitoredConsumer,
@@ -36,7 +37,10 @@ import { verifyAlarms } from './verify-alarms.js'
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
  */
 export class OutboxMonitoring extends Construct {
-  /** The outbox's alarms. Use them to add actions or to build a composite alarm. */
+  /**
+   * The outbox's alarms. Use them to add actions or to build a composite alarm. With `alarms: 'essential'`, a loop sees
+   * only the alarms that exist, and reading another one by its name adds it to the stack.
+   */
   readonly alarms: OutboxAlarms
   /** The dashboard, if you set `dashboard: true`. It follows the flow of events from top to bottom, on one screen. */
   readonly dashboard?: Dashboard
@@ -61,26 +65,18 @@ export class OutboxMonitoring extends Construct {
     const heartbeat = heartbeatMetric(this, outbox, periods.sweep)
     acknowledgeFindings(this)
     const owner = { name: outbox.outboxName, outbox: () => outbox }
-    const permanent = {
-      ...makeAlarms(this, owner, outboxAlarms(outbox, settings, periods, heartbeat)),
-      ...(outbox.archiveBucket === undefined
-        ? {}
-        : makeAlarms(this, owner, { archiveDelay: archiveDelayAlarm(outbox, periods) })),
-      ...(outbox.eventBusDeadLetterQueue === undefined
-        ? {}
-        : makeAlarms(this, owner, {
-            busDeadLetters: busDeadLettersAlarm(outbox.eventBusDeadLetterQueue),
-          })),
-      ...(outbox.nightlyCheck === undefined
-        ? {}
-        : makeAlarms(this, owner, verifyAlarms(outbox.outboxName, outbox.nightlyCheck))),
+    const { archiveBucket, eventBusDeadLetterQueue, nightlyCheck } = outbox
+    const plans = {
+      ...outboxAlarms(outbox, settings, periods, heartbeat),
+      ...(archiveBucket && { archiveDelay: archiveDelayAlarm(outbox, periods) }),
+      ...(eventBusDeadLetterQueue && { busDeadLetters: busDeadLettersAlarm(eventBusDeadLetterQueue) }),
+      ...(nightlyCheck && verifyAlarms(outbox.outboxName, nightlyCheck)),
+      newDeadLetters: newDeadLettersAlarm(outbox),
     }
-    this.alarms = {
-      ...permanent,
-      ...makeAlarms(this, owner, { newDeadLetters: newDeadLettersAlarm(outbox) }),
-    }
+    const group = new AlarmGroup<OutboxAlarms>(this, owner, plans, listLeftOutAlarms(props))
+    this.alarms = group.alarms
     orderFirstHeartbeat(this, outbox, this.alarms.noHeartbeat)
-    notify(Object.values(this.alarms), settings)
+    group.onEach((alarm) => notify(alarm, settings))
     reportSilentAlarms(this, () => ({
       deadLetterAlarms: [
         { owner: 'the outbox', alarm: this.alarms.deadLetters },
@@ -95,12 +91,12 @@ export class OutboxMonitoring extends Construct {
           : 'new OutboxMonitoring(this, id, { outbox, topic })',
     }))
     if (!settings.dashboard) return
-    this.dashboard = outboxDashboard(this, outbox, {
-      // An alarm that the dashboard refers to could not give way in a full stack.
-      alarms: Object.values(permanent),
-      consumers: this.#consumerRow,
-      heartbeat,
+    const shown: Alarm[] = []
+    // An alarm that the dashboard refers to could not give way in a full stack.
+    group.onEach((alarm, { givesWay }) => {
+      if (givesWay === undefined) shown.push(alarm)
     })
+    this.dashboard = outboxDashboard(this, outbox, { alarms: shown, consumers: this.#consumerRow, heartbeat })
   }
 
   /**
@@ -111,12 +107,12 @@ export class OutboxMonitoring extends Construct {
   monitorConsumer(consumer: MonitoredConsumer): ConsumerAlarms {
     const known = this.#consumers.get(consumer)
     if (known !== undefined) return known
-    const { scope, alarms } = watchConsumer(consumer, this, this.#outbox)
+    const { scope, group } = watchConsumer(consumer, this, this.#settings, this.#outbox)
     const { topic } = this.#settings
     if (topic !== undefined && Stack.of(scope).account !== Stack.of(this).account) allowAlarms(scope, topic)
-    notify(Object.values(alarms), this.#settings)
-    this.#consumers.set(consumer, alarms)
+    group.onEach((alarm) => notify(alarm, this.#settings))
+    this.#consumers.set(consumer, group.alarms)
     this.#consumerRow.add(consumer)
-    return alarms
+    return group.alarms
   }
 }

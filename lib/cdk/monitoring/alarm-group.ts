@@ -1,0 +1,78 @@
+// Decides which alarms exist. docs/decisions/0039-essential-alarms.md says why the essential set has the ones that it has.
+
+import type { Alarm } from 'aws-cdk-lib/aws-cloudwatch'
+import type { Construct } from 'constructs'
+import type { AlarmPlan } from './alarm-plan.js'
+import type { ConsumerAlarms, OutboxAlarms } from './alarms.js'
+import type { AlarmOwner } from './description.js'
+import { makeAlarm } from './make-alarms.js'
+import type { MonitoringProps } from './monitoring-props.js'
+
+type AlarmName = keyof OutboxAlarms | keyof ConsumerAlarms
+
+/** An alarm belongs here only if an essential one fires whenever its failure holds up an event. */
+const NOT_ESSENTIAL: readonly AlarmName[] = [
+  // `oldestPendingAge` reports the events that these failures delay.
+  'outage',
+  'denied',
+  'iteratorAge',
+  'relayErrors',
+  'relayFailures',
+  'handedOver',
+  'tableThrottles',
+  'indexThrottles',
+  // `deadLetters` or `consumerDeadLetters` is on during these.
+  'newDeadLetters',
+  'noticesWaiting',
+  'redriveErrors',
+  'redrivesFailed',
+  'consumerNewDeadLetters',
+]
+
+/** An app that sets an alarm's threshold wants that alarm. Such a prop has its alarm's name. */
+export function listLeftOutAlarms(props: MonitoringProps): readonly string[] {
+  if (props.alarms !== 'essential') return []
+  return NOT_ESSENTIAL.filter((name) => Reflect.get(props, name) === undefined)
+}
+
+type AlarmVisitor = (alarm: Alarm, plan: AlarmPlan) => void
+
+/** The alarms of one outbox or consumer. */
+export class AlarmGroup<Alarms extends OutboxAlarms | ConsumerAlarms> {
+  /** An alarm that is left out is created when the app reads it by its name. Until then, a loop does not see it. */
+  readonly alarms = {} as Alarms
+  readonly #created = new Map<Alarm, AlarmPlan>()
+  readonly #visitors: AlarmVisitor[] = []
+
+  constructor(
+    scope: Construct,
+    owner: AlarmOwner,
+    plans: { readonly [Name in keyof Alarms]: AlarmPlan },
+    leftOut: readonly string[],
+  ) {
+    for (const [name, plan] of Object.entries<AlarmPlan>(plans)) {
+      const create = (): Alarm => this.#add(name, makeAlarm(scope, owner, name, plan), plan)
+      if (leftOut.includes(name))
+        Object.defineProperty(this.alarms, name, { get: create, configurable: true })
+      else create()
+    }
+  }
+
+  /** Visits the alarms that exist now, and each one that is created later. */
+  onEach(visit: AlarmVisitor): void {
+    this.#visitors.push(visit)
+    for (const [alarm, plan] of this.#created) visit(alarm, plan)
+  }
+
+  #add(name: string, alarm: Alarm, plan: AlarmPlan): Alarm {
+    Object.defineProperty(this.alarms, name, {
+      value: alarm,
+      enumerable: true,
+      writable: true,
+      configurable: true,
+    })
+    this.#created.set(alarm, plan)
+    for (const visit of this.#visitors) visit(alarm, plan)
+    return alarm
+  }
+}
