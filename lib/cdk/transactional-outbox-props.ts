@@ -209,8 +209,8 @@ export interface TransactionalOutboxProps extends NetworkProps {
    */
   readonly monitoring?: false | MonitoringProps
   /**
-   * Runs `outbox verify` each night, and raises an alarm if a consumer of this app has missed an event. Each run reads
-   * every event in its range, so see docs/nightly-check.md for the cost and the limits.
+   * Runs `outbox verify` each night, or each hour with `{ hourly: true }`, and raises an alarm if a consumer has missed
+   * an event. See docs/nightly-check.md for the cost and the limits.
    * @default false
    */
   readonly verify?: boolean | VerifyProps
@@ -305,7 +305,7 @@ export function validateSettings(settings: OutboxSettings): string[] {
     ...validateSweeper(settings),
     ...validateRetry(settings.retry, settings.sweeper.giveUpAfter),
     ...validateFunction('redrive', settings.redrive),
-    ...validateVerify(settings.verify, settings.retention),
+    ...validateVerify(settings.verify, settings.retention, props),
   ]
 }
 
