@@ -115,7 +115,7 @@ function brokenOutbox(stack: Stack): TransactionalOutbox {
 
 /** A check stops its sweeper for four minutes. */
 function pausedOutbox(stack: Stack): TransactionalOutbox {
-  const outbox = new TransactionalOutbox(stack, 'Paused', { source: SOURCE, verify: true })
+  const outbox = new TransactionalOutbox(stack, 'Paused', { source: SOURCE, verify: { memorySize: 512 } })
   addVerifiedConsumer(stack, outbox)
   outbox.grantPause(probeFunction(stack, 'Pauser'))
   const schedule = outbox.node.findChild('SweepSchedule') as Schedule

@@ -24,7 +24,8 @@ export class OrdersStack extends Stack {
       source: 'orders',
       customEventBus: bus === 'custom',
       monitoring: { topic },
-      verify: true,
+      // Some new accounts allow no larger function.
+      verify: { memorySize: 512 },
     })
 
     const api = exampleFunction(this, 'OrdersApi', { entry: 'orders-api.ts' })

@@ -6,7 +6,7 @@ import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { isPlainObject } from '../util/json.js'
-import { type CommonFunctionOptions, functionSettings, outboxFunction } from './function.js'
+import { type CommonFunctionOptions, functionSettings, outboxFunction, validateFunction } from './function.js'
 import type { OperatedOutbox } from './grants/operators.js'
 import { grantVerifier } from './grants/verifiers.js'
 import { deployStackAfter, needsExport } from './limits/without-export.js'
@@ -37,6 +37,12 @@ export interface VerifyProps {
    * @default '03:00'
    */
   readonly timeOfDay?: string
+  /**
+   * Memory in MiB, 128 to 10,240. Some new accounts allow only 512. Less memory also means less CPU, so see
+   * docs/nightly-check.md#cost-and-size.
+   * @default 2048
+   */
+  readonly memorySize?: number
 }
 
 /** The nightly check of an outbox. */
@@ -75,10 +81,11 @@ export function verifySettings(
   retention: Duration,
 ): VerifySettings | undefined {
   if (!verify) return undefined
-  const { range, timeOfDay } = verify === true ? {} : verify
+  const { range, timeOfDay, memorySize } = verify === true ? {} : verify
   return {
     range: range ?? Duration.seconds(Math.min(DEFAULT_RANGE_SECONDS, seconds(retention))),
     timeOfDay: timeOfDay ?? '03:00',
+    memorySize: memorySize ?? MEMORY_MIB,
   }
 }
 
@@ -90,6 +97,7 @@ export function validateVerify(settings: VerifySettings | undefined, retention: 
   const reason = '26 hours to `retention`: the runs must overlap, and older events have left the table'
   return [
     ...validateDuration('verify.range', range, MIN_RANGE_SECONDS, seconds(retention), reason),
+    ...validateFunction('verify', functionSettings(settings)),
     ...(TIME_OF_DAY.test(timeOfDay)
       ? []
       : [validationError('verify.timeOfDay', "be HH:MM in UTC, such as '03:00'", timeOfDay)]),
@@ -99,14 +107,14 @@ export function validateVerify(settings: VerifySettings | undefined, retention: 
 /** Creates the function, its permissions in every stack that has a consumer, and its schedule. */
 export function createVerifier(
   outbox: OperatedOutbox & { readonly sweeperFunction: LambdaFunction },
-  { range, timeOfDay }: VerifySettings,
+  { range, timeOfDay, memorySize }: VerifySettings,
   common: CommonFunctionOptions,
 ): NightlyCheck {
   const verifierFunction = outboxFunction(outbox, 'Verifier', {
     description: `Checks that no consumer has missed an event of outbox ${outbox.outboxName}`,
     handler: 'verifier',
     timeout: Duration.minutes(15),
-    settings: functionSettings({ memorySize: MEMORY_MIB }),
+    settings: functionSettings({ memorySize }),
     common,
     roleName: chooseRoleName(outbox),
     // A run that timed out would do so again, at the same cost.

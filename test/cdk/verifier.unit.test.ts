@@ -64,8 +64,19 @@ it.each<[object, string]>([
   [{ verify: true, retention: Duration.hours(25) }, '`retention` to be at least 26 hours'],
   [{ verify: { timeOfDay: '24:00' } }, '`verify.timeOfDay` to be HH:MM in UTC'],
   [{ verify: { timeOfDay: 3 } }, '`verify.timeOfDay` to be a string'],
+  [{ verify: { memorySize: 64 } }, '`verify.memorySize` to be'],
 ])('refuses %j', (props, message) => {
   expect(() => setUpOutboxStack(props)).toThrow(message)
+})
+
+it.each([
+  [true, 2_048],
+  [{ memorySize: 512 }, 512],
+])('gives the function of %j %i MiB', (verify, MemorySize) => {
+  const template = setUpOutboxStack({ verify }).template()
+  expect(resource(template, 'AWS::Lambda::Function', 'OutboxVerifier').Properties).toMatchObject({
+    MemorySize,
+  })
 })
 
 it('adds nothing without the prop', () => {
