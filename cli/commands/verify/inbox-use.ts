@@ -4,10 +4,13 @@
 // So this file checks each deployed version of the function, from the newest back, and stops at the first suspect one.
 // Only events that were published after that version can be missing. A version is suspect in two cases:
 //
-// - It took messages and wrote no record, and its deployment or the metrics suggest other code (`findRecordedSpan`).
-// - It wrote records, but more messages left the queue than `createConsumer` reported (`soleReaderSince`).
+// - Other code is expected, as during a move, and the version took messages without writing a record
+//   (`findRecordedSpan`). That is no fault, so the check passes.
+// - More messages left the queue than `createConsumer` reported (`soleReaderSince`). A broken release looks like this,
+//   so the check fails.
 
 import { isDenied } from '../errors.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
 import type { Span } from '../shared/rows/retention-periods.js'
@@ -25,9 +28,17 @@ interface Version extends Span {
 }
 
 interface BypassEvidence {
-  /** Whether the function's deployment suggests code other than `createConsumer`. */
+  /** Whether a version without `createConsumer` is normal for this function. */
   readonly mayBypass: boolean
   readonly readQueueMetrics: (span: Span) => Promise<QueueMetrics>
+}
+
+/** The app's own queue may still have its old handler, and another language cannot call `createConsumer`. */
+export function expectsOtherCode({
+  hasOwnMapping,
+  runtime,
+}: Pick<Consumer, 'hasOwnMapping' | 'runtime'>): boolean {
+  return hasOwnMapping === true || (runtime !== undefined && !/^(nodejs|provided)/.test(runtime))
 }
 
 /** Learns since when a function has used its inbox. All times are milliseconds since the epoch. */
@@ -55,17 +66,15 @@ export class InboxUse {
   }
 
   /**
-   * The publications for which each version has written records, or shows no sign of doing without them.
+   * The publications for which each version should have written a record.
    *
    * @param oldest the earliest publication that matters
    */
   async findRecordedSpan(oldest: number, now: number): Promise<Span> {
-    const { mayBypass, readQueueMetrics } = this.#evidence
     const measuredUntil = now - SQS_METRIC_DELAY_MS
     let until = FOREVER
     const since = await this.#trustedSince(oldest, async ({ lastRecorded, deployedAt, from, to }) => {
-      if (lastRecorded !== undefined) return false
-      if (!mayBypass) return (await readQueueMetrics({ from, to })).hasUnreported
+      if (lastRecorded !== undefined || !this.#evidence.mayBypass) return false
       // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
       if (from > measuredUntil) return true
       if (to > measuredUntil) until = measuredUntil
@@ -83,12 +92,13 @@ export class InboxUse {
     }
   }
 
-  /** The time since which no other code has taken messages from a version that writes records. */
+  /** The time since which no other code has taken the consumer's messages. */
   soleReaderSince(oldest: number): Promise<number> {
+    const { readQueueMetrics } = this.#evidence
     return this.#trustedSince(oldest, async ({ from, to, lastRecorded }) => {
-      if (lastRecorded === undefined) return false
+      if (lastRecorded === undefined) return (await readQueueMetrics({ from, to })).hasUnreported
       // This span has a record. So if it has no report, the metrics are switched off.
-      const found = await this.#evidence.readQueueMetrics({ from: Math.min(from, lastRecorded), to })
+      const found = await readQueueMetrics({ from: Math.min(from, lastRecorded), to })
       return found.hasReports && found.hasUnreported
     })
   }

@@ -1,5 +1,6 @@
 import { expect, it, vi } from 'vitest'
-import { InboxUse } from '../../../commands/verify/inbox-use.js'
+import type { Span } from '../../../commands/shared/rows/retention-periods.js'
+import { expectsOtherCode, InboxUse } from '../../../commands/verify/inbox-use.js'
 
 // The first version runs alone from 10 to 20, and the second from 30 on.
 const DEPLOYMENTS = [
@@ -9,10 +10,10 @@ const DEPLOYMENTS = [
 
 const LATER = 3_600_000
 
-function signs(hasUnreported: (span: { from: number; to: number }) => boolean, hasReports = true) {
+function signs(hasUnreported: (span: Span) => boolean, hasReports = true) {
   return {
     mayBypass: false,
-    readQueueMetrics: async (span: { from: number; to: number }) => ({
+    readQueueMetrics: async (span: Span) => ({
       hasReports,
       hasReceives: true,
       hasUnreported: hasUnreported(span),
@@ -53,19 +54,24 @@ it.each<[string, [published: number, handled: number][], number[]]>([
   }
 })
 
-it('trusts a version without a record if no other code can have handled a message then', async () => {
-  expect(
-    await new InboxUse(
-      DEPLOYMENTS,
-      signs(() => false),
-    ).findRecordedSpan(15, LATER),
-  ).toMatchObject({ from: 10 })
-  expect(
-    await new InboxUse(
-      DEPLOYMENTS,
-      signs(({ to }) => to === 20),
-    ).findRecordedSpan(15, LATER),
-  ).toMatchObject({ from: 30 })
+it.each([
+  ['took no message', () => false, 10],
+  ['took messages, and was rolled back', ({ to }: Span) => to === 20, 30],
+  ['still takes messages', ({ from }: Span) => from === 30, Number.POSITIVE_INFINITY],
+])('never excuses a version on our queue that has no record or report, and %s', async (_, took, since) => {
+  const use = new InboxUse(DEPLOYMENTS, signs(took, false))
+  expect(await use.findRecordedSpan(15, LATER)).toEqual({ from: 10, to: Number.POSITIVE_INFINITY })
+  expect(await use.soleReaderSince(15)).toBe(since)
+})
+
+it.each([
+  ["the app's own queue", { runtime: 'nodejs24.x', hasOwnMapping: true }, true],
+  ['another language', { runtime: 'python3.13' }, true],
+  ['Node', { runtime: 'nodejs24.x' }, false],
+  ['a custom runtime', { runtime: 'provided.al2023' }, false],
+  ['a container image', {}, false],
+])('knows whether to expect other code with %s', (_, consumer, isExpected) => {
+  expect(expectsOtherCode(consumer)).toBe(isExpected)
 })
 
 it('clears a suspect version that took no message, as far as the metrics can show that yet', async () => {
@@ -83,7 +89,10 @@ it('clears a suspect version that took no message, as far as the metrics can sho
 
 it('asks only about the time since the oldest event, and only for versions without a record', async () => {
   const mayHaveBypassed = vi.fn(() => false)
-  const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], signs(mayHaveBypassed))
+  const use = new InboxUse([{ startedAt: 40, endedAt: 50 }, ...DEPLOYMENTS], {
+    ...signs(mayHaveBypassed),
+    mayBypass: true,
+  })
   use.addRecord(51, { kind: 'handled', before: 52 })
   await use.findRecordedSpan(35, LATER)
   expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 40 }]])

@@ -36,25 +36,33 @@ it('reports an event that never reached a function that has not run yet', async 
   expect(missingIn(await verify())).toEqual({ Plain: ['lost1'] })
 })
 
-it('resends nothing to a function that handles its messages without `createConsumer`', async () => {
+it('fails, and resends nothing, if no message of the range has reached `createConsumer`', async () => {
   await publish(order('Sent', 'plain', 1))
   await cloud.clock.advance('2m')
   const result = await verify(['--resend', '--yes'])
   await cloud.clock.advance('5s')
-  expect(result).toMatchObject({ code: 0, complete: false, resent: [] })
+  expect(result).toMatchObject({ code: 1, complete: false, resent: [] })
+  expect(result.consumers.flatMap(({ unknown }) => unknown)).toMatchObject([{ code: 'otherReader' }])
   expect(countsIn(result)['Plain']).toEqual({ unknown: 1 })
   expect(await effects('Plain', 'plain')).toEqual([1])
 })
 
-it('resends nothing once a function has stopped using `createConsumer`', async () => {
+it('keeps failing after a release that bypassed `createConsumer` is rolled back', async () => {
   await publish(order('Placed', 'before', 1))
-  await cloud.deploy(assembly([PLAIN, { ...STOCK, isPlain: true }, MIXED, LINE, REMOTE]))
-  await cloud.clock.advance('3m')
-  await publish(order('Placed', 'after', 1))
-  await cloud.clock.advance('2m')
-  const result = await verify(['--resend', '--yes'])
-  expect(result.resent).toEqual([])
-  expect(countsIn(result)['Stock']).toEqual({ handled: 1, unknown: 1 })
+  await events.send(new DisableRuleCommand(ruleOf('Shop/Outbox/Stock')))
+  await publish(order('Placed', 'lost', 1))
+  await events.send(new EnableRuleCommand(ruleOf('Shop/Outbox/Stock')))
+  for (const isPlain of [true, false]) {
+    await cloud.deploy(assembly([PLAIN, { ...STOCK, isPlain }, MIXED, LINE, REMOTE]))
+    await cloud.clock.advance('3m')
+    await publish(order('Placed', isPlain ? 'taken' : 'after', 1))
+    await cloud.clock.advance('3m')
+    expect(await verify(['--consumer', 'Stock', '--resend', '--yes'])).toMatchObject({
+      code: 1,
+      resent: [],
+      consumers: [{ unknown: [{ code: 'otherReader', events: 2 }] }],
+    })
+  }
 })
 
 it('fails, and resends nothing, if a function gives only some messages to `createConsumer`', async () => {
