@@ -5,6 +5,7 @@
 // only move the cutoff further back:
 //
 // 1. The first try. SQS's age leaves out a message after three receives, but the consumer reports the age of each retry.
+//    A retry reports nothing while it waits in a backlog, so the reports from before that backlog count too.
 //    A consumer that crashes, is throttled or reports nothing may have retries as old as its retry window.
 // 2. The arrival in the queue. Until that first try, SQS's age of the oldest message covered the message.
 // 3. The publication. On a custom bus, the subscriber's backlog age covers the time before the queue.
@@ -29,9 +30,12 @@ import { METRIC_LAG_MS, subscriberAgeMetric } from './backlog.js'
 import type { CheckedConsumer } from './checked-consumers.js'
 import type { VerifyContext } from './options.js'
 
-/** A message that is still retried has reported its age within this time. That is twice the default `backoffCap`. */
-export const REPORT_WINDOW_MS: number = 30 * 60_000
-/** A held event that begins to fail keeps its held copy for at least this long. */
+const MINUTE = 60_000
+/** Without a backlog, a retried message reports its age within this time. That is twice the default `backoffCap`. */
+export const REPORT_WINDOW_MS: number = 30 * MINUTE
+/** SQS keeps no message longer than this. */
+const MAX_BACKLOG_MS = 14 * 24 * 60 * MINUTE
+/** A held event that begins to fail, or waits in a backlog, keeps its held copy for at least this long. */
 const HELD_COPY_SECONDS = 5 * 60
 
 type Context = Pick<VerifyContext, 'clients' | 'clock'>
@@ -70,9 +74,12 @@ export async function readQueueCutoff(
 }
 
 /** No message that is still queued was first received before this time. */
-async function readEarliestTry({ clients, clock }: Context, consumer: Consumer): Promise<number> {
+async function readEarliestTry(context: Context, consumer: Consumer): Promise<number> {
+  const { clients, clock } = context
   const { name, queueUrl, functionName = '', giveUpSeconds, receives, hasHold } = consumer
-  const from = clock.now() - REPORT_WINDOW_MS
+  const backlogMs = await readBacklogTime(context, consumer)
+  const recently = clock.now() - REPORT_WINDOW_MS
+  const from = recently - backlogMs
   const { retryAges, handled, crashes, throttles } = await readMetrics(
     clients,
     { from, to: clock.now() },
@@ -89,8 +96,33 @@ async function readEarliestTry({ clients, clock }: Context, consumer: Consumer):
   if (giveUpSeconds === undefined || sumValues([...crashes, ...throttles]) > 0)
     return goBack(Math.max(giveUpSeconds ?? 0, receives ? receives.count * receives.seconds : 0))
   // The age of a retry leaves out the time for which the event was held before.
-  const mayHaveBeenHeld = hasHold && retryAges.some(({ value }) => value >= HELD_COPY_SECONDS)
-  return goBack(handled.length === 0 || mayHaveBeenHeld ? giveUpSeconds : 0)
+  const waits = [backlogMs / 1_000, ...retryAges.map(({ value }) => value)]
+  const mayHaveBeenHeld = hasHold && waits.some((seconds) => seconds >= HELD_COPY_SECONDS)
+  if (mayHaveBeenHeld || handled.length === 0) return goBack(giveUpSeconds)
+  return findEarliestStart(recently, retryAges, 1_000)
+}
+
+/**
+ * How many milliseconds the report window must grow, because a minute with a backlog does not count towards it. A busy
+ * queue always has some visible messages, so a backlog is more than the consumer received in that minute.
+ */
+async function readBacklogTime({ clients, clock }: Context, { queueUrl }: Consumer): Promise<number> {
+  const now = clock.now()
+  const { visible, received } = await readMetrics(
+    clients,
+    { from: now - MAX_BACKLOG_MS, to: now },
+    {
+      visible: queueMetric(queueName(queueUrl), 'ApproximateNumberOfMessagesVisible', 'Maximum'),
+      received: queueMetric(queueName(queueUrl), 'NumberOfMessagesReceived', 'Sum'),
+    },
+  )
+  const receivedAt = new Map(received.map(({ at, value }) => [at, value]))
+  let backlogMs = 0
+  for (const { at, value } of visible) {
+    if (at < now - REPORT_WINDOW_MS - backlogMs) break
+    if (value > (receivedAt.get(at) ?? 0)) backlogMs += MINUTE
+  }
+  return backlogMs
 }
 
 /** The earliest time at which one of these ages began, with a margin, and no later than `latest`. */

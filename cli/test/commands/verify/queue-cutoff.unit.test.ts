@@ -18,6 +18,13 @@ interface Given {
 const at = (minute: number, value: number) => (minutesAgo: number) =>
   minutesAgo === minute ? value : undefined
 
+/** Between these minutes, more messages waited than the consumer took. */
+const backlog = (began: number, ended: number): Series => ({
+  ApproximateNumberOfMessagesVisible: (ago) => (ago <= began && ago >= ended ? 40 : 0),
+  NumberOfMessagesReceived: () => 2,
+})
+const OUTAGE: Series = { ConsumerRetryAge: at(100, 5 * 60) }
+
 /** How many minutes ago the cutoff is. */
 async function cutoffAge({ metrics, consumer, replay }: Given) {
   const series: Series = { ApproximateAgeOfOldestMessage: () => 0, EventsHandled: () => 5, ...metrics }
@@ -71,6 +78,25 @@ it.each<[string, Given, number]>([
     'through the backlog of a subscriber that has caught up',
     { metrics: { ApproximateBacklogAge: at(10, 300 * MINUTE) } },
     313,
+  ],
+  ['to an outage whose retries wait in a backlog', { metrics: { ...OUTAGE, ...backlog(95, 0) } }, 111],
+  ['to an outage whose last retries are running', { metrics: { ...OUTAGE, ...backlog(95, 10) } }, 111],
+  ['no further once that backlog is long gone', { metrics: { ...OUTAGE, ...backlog(95, 40) } }, 33],
+  ['no further for a backlog without failures', { metrics: backlog(95, 0) }, 33],
+  [
+    'no further for a queue that is never empty, but keeps up',
+    { metrics: { ...OUTAGE, ...backlog(200, 0), NumberOfMessagesReceived: () => 60_000 } },
+    33,
+  ],
+  [
+    'by all receives after a crash before a backlog',
+    { metrics: { Errors: at(100, 1), ...backlog(95, 0) } },
+    1_729,
+  ],
+  [
+    'by the retry window if a backlog may have outlasted a held copy',
+    { consumer: { hasHold: true }, metrics: backlog(9, 0) },
+    DAY_MINUTES + 43,
   ],
   ['by the retry window without reports', { metrics: { EventsHandled: () => undefined } }, DAY_MINUTES + 33],
   [
