@@ -63,11 +63,12 @@ interface Round {
 export class ConsumerReconciler {
   readonly #reader: ConsumerReader
   readonly #firstSnapshot: Snapshot
-  readonly #tally: Tally = new Tally()
+  readonly #tally: Tally
   readonly #open: ClassifiedEvent[] = []
 
-  constructor(reader: ConsumerReader) {
+  constructor(reader: ConsumerReader, tally: Tally = new Tally()) {
     this.#reader = reader
+    this.#tally = tally
     this.#firstSnapshot = reader.snapshot()
   }
 

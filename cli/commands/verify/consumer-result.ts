@@ -93,6 +93,6 @@ export function dropCommand(checked: CheckedConsumer, event: CheckedEvent): stri
   return outboxCommand(event.eventId.startsWith('-') ? `drop ${flags} ${id}` : `drop ${id} ${flags}`)
 }
 
-function nameConsumer({ consumer, namedStack }: CheckedConsumer): string {
+export function nameConsumer({ consumer, namedStack }: CheckedConsumer): string {
   return `${shellWord(consumer.name)}${namedStack === undefined ? '' : ` --consumer-stack ${shellWord(namedStack)}`}`
 }

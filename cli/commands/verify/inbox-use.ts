@@ -65,6 +65,11 @@ export class InboxUse {
     if (version !== undefined) version.lastRecorded = Math.max(version.lastRecorded ?? 0, publishedAt)
   }
 
+  /** For each version that wrote a record, when the newest such event was published. */
+  listLastRecorded(): number[] {
+    return this.#versions.flatMap(({ lastRecorded }) => lastRecorded ?? [])
+  }
+
   /**
    * The publications for which each version should have written a record.
    *
