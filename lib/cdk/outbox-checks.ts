@@ -15,6 +15,7 @@ import {
   validateFinalSettings,
   validateSettings,
 } from './transactional-outbox-props.js'
+import { validateVerify } from './verifier.js'
 
 /** Returns one error per invalid prop. */
 export function validateOutbox(
@@ -24,6 +25,7 @@ export function validateOutbox(
 ): string[] {
   return [
     ...validateSettings(settings),
+    ...validateVerify(settings.verify, settings.retention, props),
     ...validateClassicBus(props.eventBus),
     ...validateCustomBus(scope, props),
     ...validateNetwork(props),

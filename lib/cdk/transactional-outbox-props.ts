@@ -67,7 +67,7 @@ import {
   VERIFY_PROP_TYPES,
   type VerifyProps,
   type VerifySettings,
-  validateVerify,
+ 
   verifySettings,
 } from './verifier.js'
 
@@ -305,7 +305,6 @@ export function validateSettings(settings: OutboxSettings): string[] {
     ...validateSweeper(settings),
     ...validateRetry(settings.retry, settings.sweeper.giveUpAfter),
     ...validateFunction('redrive', settings.redrive),
-    ...validateVerify(settings.verify, settings.retention, props),
   ]
 }
 
