@@ -30,7 +30,8 @@ export interface Steps {
   readonly remove: () => Promise<void>
 }
 
-export async function shopInSteps(): Promise<Steps> {
+/** @param busStack the stack of the bus and the outbox. Everything else is in `Shop`. */
+export async function shopInSteps(busStack: 'Shop' | 'Shared' = 'Shop'): Promise<Steps> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-dual-write-'))
   const entryPoints = Object.entries(AFTER).flatMap(([name, after]) => [
     { in: `test/migration/before/${name}.ts`, out: `before/${name}/index` },
@@ -50,7 +51,8 @@ export async function shopInSteps(): Promise<Steps> {
       const outdir = join(folder, `step-${step}`)
       if (done.has(step)) return outdir
       const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
-      defineShop(new Stack(app, 'Shop'), step, folder)
+      const shop = new Stack(app, 'Shop')
+      defineShop(shop, busStack === 'Shop' ? shop : new Stack(app, busStack), step, folder)
       app.synth()
       done.add(step)
       return outdir
@@ -59,7 +61,7 @@ export async function shopInSteps(): Promise<Steps> {
   }
 }
 
-function defineShop(stack: Stack, step: number, code: string): void {
+function defineShop(stack: Stack, shared: Stack, step: number, code: string): void {
   const table = (id: string, name: string) =>
     new Table(stack, id, {
       partitionKey: { name, type: AttributeType.STRING },
@@ -67,7 +69,7 @@ function defineShop(stack: Stack, step: number, code: string): void {
     })
   const [baskets, orders] = [table('Baskets', 'userName'), table('Orders', 'orderId')]
   const emails = table('Emails', 'emailId')
-  const eventBus = new EventBus(stack, 'Bus')
+  const eventBus = new EventBus(shared, 'Bus')
   const fn = (id: string, name: string, changesAt: number) =>
     new LambdaFunction(stack, id, {
       runtime: Runtime.NODEJS_24_X,
@@ -116,10 +118,10 @@ function defineShop(stack: Stack, step: number, code: string): void {
 
   const outbox =
     step >= 1
-      ? new TransactionalOutbox(stack, 'Outbox', {
+      ? new TransactionalOutbox(shared, 'Outbox', {
           source: 'shop.baskets',
           eventBus,
-          monitoring: { topic: new Topic(stack, 'Alarms') },
+          monitoring: { topic: new Topic(shared, 'Alarms') },
         })
       : undefined
   outbox?.grantWrite(checkout)
@@ -128,11 +130,10 @@ function defineShop(stack: Stack, step: number, code: string): void {
     : undefined
   rule.addTarget(new SqsQueue(queue, { deadLetterQueue: consumer?.undeliveredQueue }))
   if (consumer === undefined) return
-  const operator = fn('Operator', 'checkout', Number.POSITIVE_INFINITY)
-  outbox?.grantOperate(operator)
-  consumer.grantOperate(operator)
-  if (step < 4) return
-  const receiptsConsumer = outbox?.addConsumer(receipts, { handler: sendReceipt })
+  const receiptsConsumer = step >= 4 ? outbox?.addConsumer(receipts, { handler: sendReceipt }) : undefined
   receiptsConsumer?.rule.node.addDependency(sendReceipt)
-  receiptsConsumer?.grantOperate(operator)
+  // An operator in another stack would keep the exports that the steps remove.
+  if (shared !== stack) return
+  const operator = fn('Operator', 'checkout', Number.POSITIVE_INFINITY)
+  for (const operated of [outbox, consumer, receiptsConsumer]) operated?.grantOperate(operator)
 }
