@@ -8,15 +8,13 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code } from 'aws-cdk-lib/aws-lambda'
-import { Topic } from 'aws-cdk-lib/aws-sns'
-import { EmailSubscription } from 'aws-cdk-lib/aws-sns-subscriptions'
 import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
-import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { codeBlocks } from '../../support/docs/pages.js'
 import { shellLines } from '../../support/docs/shell.js'
+import { runSample, sampleWith } from '../stack-samples.js'
 import { type ConsumerSpec, definitionOf } from './definitions.js'
 
 export const DEPLOY = 'docs/guide/08-deploy.md'
@@ -98,13 +96,13 @@ function addStacks(app: App, version: Version, code: string): void {
     shippingFunction: handlerOf(shop, shipping),
     shipping: definitionOf(shipping),
     shipments,
-    onCallRole,
     outboxProps: {
       source,
       eventBus: new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') }),
       sweeper: { interval: Duration.minutes(5) },
     },
   })
+  outbox.grantOnCall(onCallRole)
   for (const { fifo, ...spec } of others) {
     const props = { scope: team, handler: handlerOf(team, spec), inbox: { table: shipments }, fifo }
     outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), props)
@@ -120,10 +118,8 @@ function addStacks(app: App, version: Version, code: string): void {
 
 /** Runs the guide's stack, with some more props. */
 function runGuide(stack: Stack, given: object): TransactionalOutbox {
-  const names = { ...given, Duration, Topic, EmailSubscription, TransactionalOutbox }
-  const code = (codeBlocks(DEPLOY)[0]?.code ?? '')
-    .replace(/^import .*$/gm, '')
+  const code = sampleWith(DEPLOY, 'new TransactionalOutbox(')
     .replace('archive: true,', '$& ...outboxProps,')
     .replace('handler: shippingFunction,', "$& id: 'Shipping',")
-  return new Function(...Object.keys(names), `${code}return outbox`).apply(stack, Object.values(names))
+  return runSample(stack, `${code}return outbox`, given)
 }

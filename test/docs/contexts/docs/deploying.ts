@@ -1,3 +1,5 @@
+import type { Stage } from 'aws-cdk-lib'
+import type { CodePipeline, CodePipelineSource } from 'aws-cdk-lib/pipelines'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
 export { CfnOutput, Stack } from 'aws-cdk-lib'
@@ -7,3 +9,6 @@ export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 export { shipping } from './guide/08-deploy.js'
 export declare const outbox: TransactionalOutbox
 export declare const ordersRoleArn: string
+export declare const pipeline: CodePipeline
+export declare const source: CodePipelineSource
+export declare const prod: Stage
