@@ -4,6 +4,8 @@ import { type ConsumerDefinition, defineConsumer, defineEvent } from 'serverless
 export interface ConsumerSpec {
   readonly name: string
   readonly types: readonly string[]
+  /** Types that it has handled, and no longer subscribes to. */
+  readonly formerTypes?: readonly string[]
   readonly order?: 'fromFirst'
   /** @default 'transaction' */
   readonly effects?: 'outside'

@@ -119,10 +119,11 @@ async function follow(page: string, heading: string, change?: Partial<Version>):
 /** Every consumer has had one effect for each event of its types, in its aggregate's order. */
 async function expectEachOnce(): Promise<void> {
   await cloud.clock.advance('30s')
-  for (const { log, types, until = Number.POSITIVE_INFINITY } of [version.shipping, ...version.others]) {
+  for (const consumer of [version.shipping, ...version.others]) {
+    const { log, types, formerTypes = [], until = Number.POSITIVE_INFINITY } = consumer
     const expected: Record<string, string[]> = {}
     for (const { aggregateId, eventId, eventType, at } of written)
-      if (types.includes(eventType) && at < until)
+      if ([...types, ...formerTypes].includes(eventType) && at < until)
         expected[aggregateId] = [...(expected[aggregateId] ?? []), eventId]
     const { Items = [] } = await documents.query({
       TableName: cloud.physicalId('Shop/Shipments'),
@@ -221,11 +222,18 @@ it('an event type is renamed while one of its events is scheduled', async () => 
   await write(cloud.clock.now() + 3 * 60_000)
   const scheduled = written.at(-1)?.eventId
   const others = [{ ...mail, types: [...mail.types, 'PaymentBecameDue'] }]
-  expect(await follow(CHANGE, 'Rename an event type', { reminder: 'PaymentBecameDue', others })).toContain(
-    scheduled,
-  )
+  await follow(CHANGE, 'Add an event type', { reminder: 'PaymentBecameDue', others })
+  const [listScheduled = ''] = commandsIn(CHANGE, 'Remove an event type')
+  expect(await type(listScheduled)).toContain(scheduled)
   await write(cloud.clock.now() + 60_000)
   await cloud.clock.advance('8m')
+  await expectEachOnce()
+})
+
+it('the old event type is removed', async () => {
+  const types = ['OrderPlaced', 'PaymentBecameDue', 'CustomerRegistered']
+  const others = [{ ...mail, types, formerTypes: ['PaymentDue'] }]
+  expect(await follow(CHANGE, 'Remove an event type', { others })).not.toContain('Reminder/')
   await expectEachOnce()
 })
 
@@ -267,7 +275,8 @@ it('a temporary consumer corrects past events once, and is removed', async () =>
   await cloud.clock.advance('10m')
   await follow(OPERATE, 'Correct past events', { others: [...others, repair] })
   await expectEachOnce()
-  await follow(CHANGE, 'Replace or remove a consumer', { others })
+  const bucket = cloud.physicalId('Team/Repair/DeadLetterBucket')
+  expect(await follow(CHANGE, 'Remove an unwanted consumer', { others })).toContain(bucket)
   await expectEachOnce()
 })
 
