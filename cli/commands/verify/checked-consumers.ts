@@ -1,7 +1,7 @@
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { deniedKey, isDenied } from '../errors.js'
-import type { Subscriber } from '../shared/aws/custom-bus.js'
-import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
+import type { SubscribedConsumer } from '../shared/consumers/queue-backlog.js'
+import { explainReadError } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { CONCURRENT_CONSUMERS, listBusSubscribers } from '../shared/deployment/routes.js'
@@ -10,13 +10,9 @@ import { plural } from '../text.js'
 import type { VerifyContext, VerifyOptions } from './options.js'
 
 /** A consumer to check. */
-export interface CheckedConsumer {
-  readonly subscription: Subscription
-  readonly consumer: Consumer
+export interface CheckedConsumer extends SubscribedConsumer {
   /** `--consumer-stack`, if that is the consumer's stack. A printed command may need the flag to find the consumer. */
   readonly namedStack?: string
-  /** The subscribers that fill the consumer's queue from a custom bus. */
-  readonly subscribers: readonly Subscriber[]
 }
 
 /** A consumer that could not be checked, or a stack that may have some. */

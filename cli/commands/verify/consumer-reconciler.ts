@@ -10,19 +10,19 @@
 
 import type { Clock } from '../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../lib/util/collections.js'
-import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
+import { type Backlog, MAX_TRANSIT_MS } from '../shared/consumers/queue-backlog.js'
+import { REPORT_WINDOW_MS } from '../shared/consumers/queue-cutoff.js'
 import { compareTimes } from '../shared/events/places.js'
-import { type Backlog, countShortfall, explainBacklog } from './backlog.js'
+import { countShortfall, explainBacklog } from './backlog.js'
 import { sortForSending } from './checked-event.js'
 import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
-import { REPORT_WINDOW_MS } from './queue-cutoff.js'
 import { Tally } from './tally.js'
 import type { UnknownCode } from './unknown-reasons.js'
 import { wasDue } from './verdict.js'
 
-/** By this age, an event has crossed the bus and shows in SQS's counts. Polling takes no longer either. */
-export const MAX_TRANSIT_MS: number = COUNT_LAG + 20_000
+export { MAX_TRANSIT_MS }
+
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 15_000
 

@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
+import { MAX_TRANSIT_MS } from '../../../commands/shared/consumers/queue-backlog.js'
 import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
-import { ConsumerReconciler, MAX_OPEN, MAX_TRANSIT_MS } from '../../../commands/verify/consumer-reconciler.js'
+import { ConsumerReconciler, MAX_OPEN } from '../../../commands/verify/consumer-reconciler.js'
 import type { ClassifiedEvent, SubscribedEvent } from '../../../commands/verify/consumer-snapshot.js'
 
 const HOUR = 3_600_000

@@ -9,9 +9,9 @@ import {
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DEFAULT_KEYS } from '../../../../lib/environment.js'
+import { MAX_TRANSIT_MS } from '../../../commands/shared/consumers/queue-backlog.js'
 import * as consumerModule from '../../../commands/shared/deployment/consumer.js'
 import { putDropRecord } from '../../../commands/shared/events/drop-records.js'
-import { MAX_TRANSIT_MS } from '../../../commands/verify/consumer-reconciler.js'
 import { orderEvent } from './definitions.js'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 

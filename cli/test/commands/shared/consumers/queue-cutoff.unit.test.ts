@@ -1,7 +1,7 @@
 import type { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { expect, it } from 'vitest'
-import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { readQueueCutoff } from '../../../commands/verify/queue-cutoff.js'
+import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
+import { readQueueCutoff } from '../../../../commands/shared/consumers/queue-cutoff.js'
 
 const MINUTE = 60_000
 const DAY_MINUTES = 1_440
