@@ -63,13 +63,7 @@ import {
 } from './synth/validation.js'
 import type { TableFeatures } from './table/imported-table.js'
 import { validateAttributeNames } from './table/table.js'
-import {
-  VERIFY_PROP_TYPES,
-  type VerifyProps,
-  type VerifySettings,
- 
-  verifySettings,
-} from './verifier.js'
+import { VERIFY_PROP_TYPES, type VerifyProps, type VerifySettings, verifySettings } from './verifier.js'
 
 /** Props of an outbox. Invalid settings fail `cdk synth` with an error that names the prop, the rule and the value. */
 export interface TransactionalOutboxProps extends NetworkProps {
