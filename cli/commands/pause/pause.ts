@@ -11,6 +11,7 @@ import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Scope } from '../shared/deployment/deployment.js'
 import { findOwnOrForeign } from '../shared/deployment/foreign-consumers.js'
 import { ageText } from '../text.js'
+import { readAlarmNames } from './expected-alarms.js'
 import type { PauseOptions } from './options.js'
 import type { Goal, Switch, SwitchState } from './switches.js'
 import { consumerTarget, deliveryTarget, type Limits, type Target } from './targets.js'
@@ -36,6 +37,8 @@ export interface Plan {
   readonly otherMappings?: readonly string[]
   /** Only for a pause. */
   readonly limits?: Limits
+  /** Only for a pause: the deployed alarms, or null if they cannot be read. */
+  readonly alarmNames?: readonly string[] | null
   /** Only for a resume: the other consumers that are paused, as far as the role can see them. */
   readonly stillPaused?: readonly string[]
 }
@@ -79,7 +82,8 @@ export function pauseOrResume(
       parts,
       ...others,
     }
-    if (goal === 'paused') return { ...plan, limits: await limits(clock.now()) }
+    if (goal === 'paused')
+      return { ...plan, limits: await limits(clock.now()), alarmNames: await readAlarmNames(scope, named) }
     const { consumers, foreignConsumers = [] } = await consumerStatuses(scope, options)
     const resumed = named && queueName(named.queueUrl)
     const paused = [...(consumers ?? []), ...foreignConsumers].filter(

@@ -1,10 +1,11 @@
 import type { Printer } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { ageText, fieldLines, isoTime, plural, printable, shellWord } from '../text.js'
+import { describeExpectedAlarms } from './expected-alarms.js'
 import { type Outcome, type Part, type Plan, partText } from './pause.js'
 
 export const PAUSE_PRINTER: Printer<Plan, Outcome> = {
-  intro: (plan) => [...limitLines(plan), ...readerLines(plan)],
+  intro: (plan) => [...limitLines(plan), ...alarmLines(plan), ...readerLines(plan)],
   dryRun: (plan) => {
     const steps = toChange(plan).map(partText).join(', then ')
     const verb = plan.goal === 'paused' ? 'disable' : 'enable'
@@ -83,6 +84,11 @@ function limitLines({ limits }: Plan): string[] {
       `\`giveUpAfter\` (${ageText(giveUpSeconds)}) keeps running for an event that has already failed. After that, its next failure can make it a dead letter.`,
     )
   return lines
+}
+
+function alarmLines({ consumer, alarmNames }: Plan): string[] {
+  if (alarmNames === undefined) return []
+  return describeExpectedAlarms(consumer === null ? 'delivery' : 'consumer', alarmNames)
 }
 
 function readerLines({ goal, otherReaders, otherMappings = [] }: Plan): string[] {

@@ -94,6 +94,7 @@ function setUpMappings(...ids: string[]) {
   onTestFinished(clients.close)
   const schedule = { ResourceType: 'AWS::Scheduler::Schedule', PhysicalResourceId: 'sweep' }
   mockClient(clients.cloudFormation).callsFake(() => ({ StackResourceSummaries: [schedule] }))
+  mockClient(clients.cloudWatch).resolves({})
   const Target = { Arn: 'arn:aws:lambda:us-east-1:1:function:sweeper' }
   mockClient(clients.scheduler).resolves({ Schedules: [{ Name: 'sweep', Target }] })
   mockClient(clients.lambda).callsFake(({ UUID }) => {
