@@ -114,7 +114,7 @@ export function findingsOf(
     findings.push(
       problem(
         `EventBridge could not deliver ${plural(undelivered, 'event')} to ${name}`,
-        `fix the cause, then ${inlineCommand(`recover ${target}`)}, before they expire; docs/operations.md#consumer-undelivered`,
+        `${inlineCommand(`recover ${target}`)}, before they expire. A new consumer's first events can be undelivered, and need only that command. Otherwise fix the cause first; docs/operations.md#consumer-undelivered`,
       ),
     )
   if (mapping === 'Disabled')

@@ -80,3 +80,9 @@ it("names the consumer's stack in each command, if that is needed to find the co
     Array(4).fill(expect.stringContaining('Mail --consumer-stack Team')),
   )
 })
+
+it("says that a new consumer's undelivered events need only `recover`", () => {
+  expect(findingsOf({ ...mail, dead: 0, undelivered: 3 }, true)).toMatchObject([
+    { result: 'problem', mend: expect.stringMatching(/^`outbox recover Mail`.*new consumer's first events/) },
+  ])
+})
