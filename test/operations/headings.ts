@@ -51,3 +51,5 @@ export const PROCEDURES = [
   'Upgrade and roll back',
   'Remove an outbox',
 ] as const
+
+export const AFTER_A_RESTORE = 'Repair a consumer after a restore'

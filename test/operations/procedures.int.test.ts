@@ -1,4 +1,4 @@
-import { CreateTableCommand, DescribeTableCommand, UpdateTableCommand } from '@aws-sdk/client-dynamodb'
+import { UpdateTableCommand } from '@aws-sdk/client-dynamodb'
 import {
   CreateEventSourceMappingCommand,
   DeleteEventSourceMappingCommand,
@@ -7,7 +7,6 @@ import {
   PutFunctionConcurrencyCommand,
   UpdateFunctionConfigurationCommand,
 } from '@aws-sdk/client-lambda'
-import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { CfnResource } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { beforeEach, expect, vi } from 'vitest'
@@ -18,6 +17,7 @@ import { thingHappened } from '../support/events.js'
 import { runAwsCli, type Stubs } from './aws-cli.js'
 import { PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
+import { copyTable } from './set-up-restore.js'
 import { testSections } from './test-sections.js'
 
 // Each test simulates many minutes.
@@ -397,22 +397,7 @@ function restoreStubs(): Stubs {
     }) => {
       expect(SourceTableName).toBe(tableName)
       expect(RestoreDateTime).toBeInstanceOf(Date)
-      const TableName = String(TargetTableName)
-      const { Table: source } = await documents.send(new DescribeTableCommand({ TableName: tableName }))
-      await documents.send(
-        new CreateTableCommand({
-          TableName,
-          BillingMode: 'PAY_PER_REQUEST',
-          KeySchema: source?.KeySchema,
-          AttributeDefinitions: source?.AttributeDefinitions,
-          GlobalSecondaryIndexes: source?.GlobalSecondaryIndexes?.map((index) => ({
-            IndexName: index.IndexName,
-            KeySchema: index.KeySchema,
-            Projection: index.Projection,
-          })),
-        }),
-      )
-      for (const Item of await readRows(setup)) await documents.send(new PutCommand({ TableName, Item }))
+      await copyTable(documents, tableName, String(TargetTableName))
     },
     'dynamodb update-continuous-backups': async ({ TableName, PointInTimeRecoverySpecification: wanted }) => {
       expect({ TableName, wanted }).toEqual({

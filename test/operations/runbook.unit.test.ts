@@ -3,7 +3,15 @@ import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
 import { readRunbook } from '../support/docs/runbook.js'
-import { CONNECTIONS, CONSUMERS, DEAD_LETTERS, DELIVERY, PROCEDURES, SWEEPS } from './headings.js'
+import {
+  AFTER_A_RESTORE,
+  CONNECTIONS,
+  CONSUMERS,
+  DEAD_LETTERS,
+  DELIVERY,
+  PROCEDURES,
+  SWEEPS,
+} from './headings.js'
 
 const sections = readRunbook()
 const template = setUpMonitoredStack(
@@ -26,6 +34,7 @@ const tested: readonly string[] = [
   ...CONSUMERS,
   ...CONNECTIONS,
   ...PROCEDURES,
+  AFTER_A_RESTORE,
 ]
 
 it('each runbook section that has commands belongs to exactly one integration test', () => {
@@ -44,7 +53,9 @@ it('each procedure has the parts When, Steps, It worked when and Side effects', 
   const procedures = sections.filter(
     ({ chapter, heading }) => chapter === 'Procedures' && heading !== chapter,
   )
-  expect(procedures.map(({ heading }) => heading)).toEqual([...CONNECTIONS, ...PROCEDURES])
+  expect(procedures.map(({ heading }) => heading).sort()).toEqual(
+    [...CONNECTIONS, ...PROCEDURES, AFTER_A_RESTORE].sort(),
+  )
   for (const { heading, text } of procedures)
     expect([heading, ...[...text.matchAll(/^- \*\*(.+?):\*\* /gm)].map(([, label]) => label)]).toEqual([
       heading,

@@ -18,7 +18,13 @@ import {
   findLeftovers,
   type LeftoverSearch,
 } from '../shared/leftovers/find-leftovers.js'
-import { goesToConsumer, isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
+import {
+  goesToConsumer,
+  isRecoverable,
+  type Leftover,
+  recoverText,
+  withRestoreWarning,
+} from '../shared/leftovers/leftover.js'
 import { repeatsFor } from '../shared/outcomes/repeats.js'
 import { shellWord } from '../text.js'
 import { copyInbox } from './copy-inbox.js'
@@ -89,10 +95,10 @@ async function planOf(run: LeftoverRun, deployment: Deployment): Promise<Leftove
         ? { consumer, formerName: run.from.replace(/^.*[:/]/, '') }
         : undefined,
   })
-  if (goesToConsumer(leftover) !== (consumer !== undefined))
-    throw new CliError(
-      `The events of ${leftoverText(leftover)} go to ${consumer === undefined ? 'one consumer' : 'all consumers'}: run ${recoverText(leftover)}`,
-    )
+  if (goesToConsumer(leftover) !== (consumer !== undefined)) {
+    const advice = `The events of ${leftoverText(leftover)} go to ${consumer === undefined ? 'one consumer' : 'all consumers'}: run ${recoverText(leftover)}`
+    throw new CliError(withRestoreWarning(advice, leftover))
+  }
   if (consumer === undefined) {
     const rows = unused(leftover, await findRows(clients, outbox, leftover))
     return { leftover, rows, contents: { count: rows.keys.length } }

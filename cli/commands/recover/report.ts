@@ -1,6 +1,7 @@
 import type { Printer } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { contentsText, leftoverText } from '../shared/leftovers/describe.js'
+import { withRestoreWarning } from '../shared/leftovers/leftover.js'
 import { plural, printable } from '../text.js'
 import type { Recovered, RecoverPlan } from './recover.js'
 import type { LeftoverPlan, LeftoverResult } from './recover-leftover.js'
@@ -32,7 +33,7 @@ export const RECOVER_PRINTER: Printer<RecoverPlan, Recovered> = {
 
 export const LEFTOVER_PRINTER: Printer<LeftoverPlan, LeftoverResult> = {
   intro: ({ leftover, contents }) => [
-    `Found ${contentsText(leftover, contents)} of ${leftoverText(leftover)}`,
+    withRestoreWarning(`Found ${contentsText(leftover, contents)} of ${leftoverText(leftover)}`, leftover),
   ],
   dryRun: (plan) => ({
     json: { ...subjectOf(plan), dryRun: true, count: plan.contents.count },

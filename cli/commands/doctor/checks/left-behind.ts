@@ -15,6 +15,7 @@ import {
   recoverText,
   recoverWords,
   reportedUntil,
+  withRestoreWarning,
 } from '../../shared/leftovers/leftover.js'
 import { ageText, shellWord } from '../../text.js'
 import { type Answer, type Check, type Finding, ok, problem, unknown, warning } from '../check.js'
@@ -123,13 +124,16 @@ async function examine(
     const isOrdered = consumers.some((one) => one.name === consumer && one.hasHold)
     // A new inbox is also how you rebuild a view. It stops nothing, unless the consumer waits for earlier events.
     const answer = kind === 'inbox' && !isOrdered ? warning : problem
+    const what = withRestoreWarning(whatIsLeft(leftover, contents, isOrdered), leftover)
     return {
-      ...answer(whatIsLeft(leftover, contents, isOrdered), `${remedy(leftover, command)}; ${PAGE}`),
+      ...answer(what, `${remedy(leftover, command)}; ${PAGE}`),
       leftover: { kind, name, count: contents.count, consumer, recover: recoverWords(leftover, more) },
     }
   } catch (error) {
     const mend =
-      error instanceof CliError ? `${recoverText(leftover, [...more, '--dry-run'])}; ${PAGE}` : PAGE
+      error instanceof CliError
+        ? withRestoreWarning(`${recoverText(leftover, [...more, '--dry-run'])}; ${PAGE}`, leftover)
+        : PAGE
     return unknown(
       `Cannot check ${leftoverText(leftover)}: ${explainReadError(error, options, 'grantOperate')}`,
       mend,

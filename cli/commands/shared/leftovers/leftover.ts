@@ -73,3 +73,15 @@ export function recoverText(leftover: Leftover, flags: readonly string[] = []): 
   const rest = ['--from', leftover.name, ...flags].map(shellWord).join(' ')
   return inlineCommand(`recover ${goesToConsumer(leftover) ? `${consumer} ` : ''}${rest}`)
 }
+
+/**
+ * Every message that offers to recover from a former table needs this warning. A restore from a backup also makes a new
+ * table, and the stack's events don't say why the table changed. The former one then holds what the restore undid.
+ */
+export function withRestoreWarning(text: string, { kind, inboxes }: Leftover): string {
+  const start = `${text}. If you restored the table from a backup, don't recover`
+  if (kind === 'table')
+    return `${start} these events, because the restore may have undone their changes: see docs/operations.md#restore-from-a-backup`
+  if (inboxes === undefined || inboxes.former.tableName === inboxes.current.tableName) return text
+  return `${start} this inbox, unless it records outside effects such as emails. Replay the events instead: see docs/operations.md#repair-a-consumer-after-a-restore`
+}

@@ -18,7 +18,7 @@ import type { Deployment } from '../deployment/deployment.js'
 import { inspect } from '../leftovers/contents.js'
 import { leftoverText } from '../leftovers/describe.js'
 import { findLeftovers } from '../leftovers/find-leftovers.js'
-import { type Leftover, recoverText, reportedUntil } from '../leftovers/leftover.js'
+import { type Leftover, recoverText, reportedUntil, withRestoreWarning } from '../leftovers/leftover.js'
 import { readInbox } from './evidence.js'
 
 /** Finds the events that would take effect again. Returns, by event ID, why each must stay. @throws the SDK's error */
@@ -100,9 +100,11 @@ export function repeatsIn(search: Search, leftover: Leftover, feedback: Feedback
     options,
   } = search
   const { address, consumer = '', inboxes } = leftover
-  const why =
+  const why = withRestoreWarning(
     `only ${leftoverText(leftover)} knows that it was handled, so it would take effect again. First run ${recoverText(leftover)}. ` +
-    `If ${consumer} is meant to start over, replay its events first instead`
+      `If ${consumer} is meant to start over, replay its events first instead`,
+    leftover,
+  )
   let scanned: WasHandled | undefined
   const handledBefore = async (eventIds: readonly string[]): Promise<string[]> => {
     if (scanned !== undefined) return eventIds.filter(scanned)

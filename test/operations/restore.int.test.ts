@@ -1,0 +1,119 @@
+// Restores a consumer's table and then the outbox's, in an app of three stacks. procedures.int.test.ts runs the `aws` commands.
+
+import { DynamoDB } from '@aws-sdk/client-dynamodb'
+import { Lambda } from '@aws-sdk/client-lambda'
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
+import type { TableAttributesV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { afterAll, beforeEach, expect, it, vi } from 'vitest'
+import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
+import { signIn } from '../../cli/test/commands/set-up.js'
+import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
+import { systemClock } from '../../lib/util/clock.js'
+import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { runCli } from '../support/cli/run-cli.js'
+import { readRunbook } from '../support/docs/runbook.js'
+import { AFTER_A_RESTORE } from './headings.js'
+import { copyTable, setUpApp } from './set-up-restore.js'
+
+vi.setConfig({ testTimeout: 240_000 })
+useShortPolls()
+
+const synth = await setUpApp()
+const cloud = await startEnforcedCloud({ assembly: synth({}) })
+const [dynamodb, lambda] = [new DynamoDB(cloud.clientConfig), new Lambda(cloud.clientConfig)]
+const documents = DynamoDBDocument.from(dynamodb)
+afterAll(async () => {
+  await cloud.stop()
+  for (const client of [dynamodb, lambda]) client.destroy()
+})
+beforeEach(async () => {
+  await signIn(cloud, 'Shop/OnCall')
+  waitInCloudTime(cloud)
+  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  return () => now.mockRestore()
+})
+
+async function run(command: string, code = 0): Promise<string> {
+  const target = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
+  const ran = await runCli([...command.split(' '), ...target], async () => 'y')
+  expect(ran.code, ran.error + ran.out).toBe(code)
+  return ran.error + ran.out
+}
+
+async function place(...orders: number[]): Promise<void> {
+  const FunctionName = cloud.physicalId('Api/Writer')
+  for (const order of orders) await lambda.invoke({ FunctionName, Payload: JSON.stringify({ order }) })
+  await cloud.clock.advance('10s')
+}
+
+async function restore(from: string, TableName: string): Promise<TableAttributesV2> {
+  await copyTable(documents, from, TableName)
+  const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_IMAGE' } as const
+  const { TableDescription: table } = await dynamodb.updateTable({ TableName, StreamSpecification })
+  const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' }
+  await dynamodb.updateTimeToLive({ TableName, TimeToLiveSpecification })
+  return { tableArn: table?.TableArn, tableStreamArn: table?.LatestStreamArn, grantIndexPermissions: true }
+}
+
+let inboxTable: TableAttributesV2 | undefined
+
+/** An order's number for each time that this consumer noted it in the table that it uses now. */
+async function readEffects(consumer: string): Promise<number[]> {
+  const { Items = [] } = await documents.scan({
+    TableName: inboxTable ? 'Shipments2' : cloud.physicalId('Shop/Shipments'),
+  })
+  const noted = Items.filter(({ pk }) => pk === consumer)
+  return noted.flatMap(({ sk, seen }) => seen.map(() => Number(sk))).sort()
+}
+
+it("the runbook brings back what the restore of a consumer's table undid, and repeats no outside effect", async () => {
+  const oldTable = cloud.physicalId('Shop/Shipments')
+  const { commands = [] } = readRunbook().find(({ heading }) => heading === AFTER_A_RESTORE) ?? {}
+  const [recover = '', replay = '', verify = '', ...others] = commands.toSorted().map((command) =>
+    command
+      .replace(/^outbox | --stack <stack>/g, '')
+      .replace('<table>', oldTable)
+      .replace('<time>', '1d'),
+  )
+  expect(others).toEqual([])
+  await place(1, 2)
+  inboxTable = await restore(oldTable, 'Shipments2')
+  await place(3, 4, 5)
+  await cloud.deploy(synth({ inboxTable }))
+  await cloud.clock.advance('1m')
+
+  const warning = /If you restored .* don't recover this inbox.*Replay/
+  expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover Shipping`))
+  expect(await run('recover Shipping --from inbox:Shipping --dry-run')).toMatch(warning)
+  expect(await run(verify)).not.toContain('Every published event is accounted for')
+
+  await run(recover.replaceAll('<consumer>', 'Mail'))
+  await run(replay.replace('<consumer>', 'Shipping'))
+  await cloud.clock.advance('1m')
+  expect(await readEffects('Shipping')).toEqual([1, 2, 3, 4, 5])
+  // The other three mails are noted in the old table.
+  expect(await readEffects('Mail')).toEqual([1, 2])
+  expect(await run(verify)).toContain('Every published event is accounted for')
+  await dynamodb.deleteTable({ TableName: oldTable })
+  expect(await run('doctor')).toMatch(/\nok +left behind /)
+})
+
+it("the outbox's restored table deploys in the runbook's order, and sends no event that the restore undid", async () => {
+  const oldTable = cloud.physicalId('Shop/Outbox/Table')
+  await run('pause')
+  const version = { inboxTable, outboxTable: await restore(oldTable, 'Orders2') }
+  await place(6)
+  const assembly = synth(version)
+  await expect(cloud.deploy(assembly)).rejects.toThrow(/export/i)
+  await cloud.deploy(assembly, { stacks: ['Api'] })
+  await expect(cloud.deploy(assembly)).rejects.toThrow(/RelayMapping.*Ops/)
+  await cloud.deploy(synth({ ...version, grantsPause: false }), { stacks: ['Ops'] })
+  await cloud.deploy(assembly)
+  await run('resume')
+  await place(7)
+  expect((await readEffects('Shipping')).filter((order) => order > 5)).toEqual([7])
+
+  const warning = /If you restored .* don't recover these events/
+  expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover --from`))
+  expect(await run(`recover --from ${oldTable} --dry-run`)).toMatch(warning)
+})

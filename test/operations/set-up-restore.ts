@@ -1,0 +1,102 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { CreateTableCommand, DescribeTableCommand } from '@aws-sdk/client-dynamodb'
+import { type DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { AttributeType, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import type { IRole } from 'aws-cdk-lib/aws-iam'
+import { build } from 'esbuild'
+import type { ConsumerDefinition } from 'serverless-outbox'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { afterAll } from 'vitest'
+import { addFunction } from '../../cli/test/commands/set-up.js'
+import { type ConsumerSpec, definitionOf } from '../docs/procedures/definitions.js'
+
+/** Like a restore, this copies the keys, indexes and items, but not the stream or the TTL setting. */
+export async function copyTable(
+  documents: DynamoDBDocumentClient,
+  from: string,
+  TableName: string,
+): Promise<void> {
+  const { Table: source } = await documents.send(new DescribeTableCommand({ TableName: from }))
+  await documents.send(
+    new CreateTableCommand({
+      TableName,
+      BillingMode: 'PAY_PER_REQUEST',
+      KeySchema: source?.KeySchema,
+      AttributeDefinitions: source?.AttributeDefinitions,
+      GlobalSecondaryIndexes: source?.GlobalSecondaryIndexes?.map((index) => ({
+        IndexName: index.IndexName,
+        KeySchema: index.KeySchema,
+        Projection: index.Projection,
+      })),
+    }),
+  )
+  const { Items = [] } = await documents.send(new ScanCommand({ TableName: from }))
+  for (const Item of Items) await documents.send(new PutCommand({ TableName, Item }))
+}
+
+interface Version {
+  /** The restored tables, which take the place of the app's own. */
+  readonly outboxTable?: TableAttributesV2
+  readonly inboxTable?: TableAttributesV2
+  /** Whether `Ops` has a role with `grantPause`, which imports the relay's mapping. @default true */
+  readonly grantsPause?: boolean
+}
+
+const CONSUMERS: readonly ConsumerSpec[] = [
+  { name: 'Shipping', log: 'Shipping', types: ['OrderPlaced'], order: 'fromFirst' },
+  { name: 'Mail', log: 'Mail', types: ['OrderPlaced'], effects: 'outside' },
+]
+
+/** `Shop` has the outbox and its consumers, `Api` the writer, and `Ops` a pipeline's role. Returns a function that synthesises them. */
+export async function setUpApp(): Promise<(version: Version) => string> {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-restore-'))
+  afterAll(() => rm(folder, { recursive: true }))
+  const code = join(folder, 'code')
+  await build({
+    entryPoints: ['test/docs/procedures/functions.ts'],
+    outfile: join(code, 'index.js'),
+    bundle: true,
+    minify: true,
+    platform: 'node',
+    mainFields: ['module', 'main'],
+    logLevel: 'error',
+  })
+  let count = 0
+  return ({ outboxTable, inboxTable, grantsPause = true }) => {
+    const outdir = join(folder, String(++count))
+    const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
+    const shop = new Stack(app, 'Shop')
+    const outbox = new TransactionalOutbox(shop, 'Outbox', {
+      source: 'shop',
+      monitoring: false,
+      sweeper: { interval: Duration.minutes(5) },
+      ...(outboxTable && {
+        table: TableV2.fromTableAttributes(shop, 'Orders', outboxTable),
+        tableHas: { ownerIndex: true, timeToLive: true, newImages: true },
+      }),
+    })
+    const table = inboxTable
+      ? TableV2.fromTableAttributes(shop, 'Shipments', inboxTable)
+      : new TableV2(shop, 'Shipments', {
+          partitionKey: { name: 'pk', type: AttributeType.STRING },
+          sortKey: { name: 'sk', type: AttributeType.STRING },
+          timeToLiveAttribute: 'expiresAt',
+        })
+    for (const spec of CONSUMERS) {
+      const handler = addFunction(shop, `${spec.name}Handler`, code, Duration.seconds(30))
+      handler.addEnvironment('SPEC', JSON.stringify(spec)).addEnvironment('SCHEMA_VERSION', '1')
+      table.grant(handler, 'dynamodb:UpdateItem')
+      const inbox = { table, ...(inboxTable && { tableHas: { timeToLive: true } }) }
+      outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), { handler, inbox })
+    }
+    const writer = addFunction(new Stack(app, 'Api'), 'Writer', code, Duration.seconds(30))
+    outbox.grantReadWrite(writer.addEnvironment('SCHEMA_VERSION', '1'))
+    const pipeline = addFunction(new Stack(app, 'Ops'), 'Pipeline')
+    outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
+    if (grantsPause) outbox.grantPause(pipeline)
+    return app.synth().directory
+  }
+}
