@@ -39,13 +39,16 @@ interface ArchiveEraserOptions {
   readonly aggregate: Omit<RowIdentity, 'eventId'>
   /** Hours before this time are not searched. ISO 8601, UTC. */
   readonly since?: string
+  readonly clock?: Clock
+}
+
+interface PassOptions {
   /** Called with each object's key before it is read. */
   readonly onObject?: (key: string) => void
   /** Called with each line that names an aggregate, whichever that is. */
   readonly onEvent?: (event: Line) => void
   /** Whether to leave one of the aggregate's lines, as if it were another's. */
   readonly isLeft?: (event: Line) => boolean
-  readonly clock?: Clock
 }
 
 /** The outcome of one pass over the archive. */
@@ -55,6 +58,9 @@ export interface ArchivePass {
   /** The objects that may still hold events of the aggregate. `why` is a text, or the SDK's error. */
   readonly problems: { readonly key: string; readonly why: unknown }[]
 }
+
+/** A pass over one object. */
+type Visit = ArchivePass & PassOptions
 
 /** One version of an object, with its lines sorted into the aggregate's and the others. */
 interface Content {
@@ -102,9 +108,10 @@ export class ArchiveEraser {
   }
 
   /** Changes nothing. @throws the SDK's error when the bucket cannot be listed */
-  search(): Promise<ArchivePass> {
+  search(options: PassOptions = {}): Promise<ArchivePass> {
     return this.#pass(
       () => false,
+      options,
       async ({ key, etag, oldVersions }, pass) => {
         for (const version of etag === undefined ? oldVersions : [undefined, ...oldVersions])
           for (const id of (await this.#read(key, version, pass))?.eventIds ?? []) pass.eventIds.add(id)
@@ -113,8 +120,8 @@ export class ArchiveEraser {
   }
 
   /** @throws the SDK's error when the bucket cannot be listed */
-  erase(isInterrupted: () => boolean): Promise<ArchivePass> {
-    return this.#pass(isInterrupted, async (listed, pass) => {
+  erase(isInterrupted: () => boolean, options: PassOptions = {}): Promise<ArchivePass> {
+    return this.#pass(isInterrupted, options, async (listed, pass) => {
       const { key } = listed
       const current = listed.etag === undefined ? undefined : await this.#eraseCurrent(key, pass)
       // A rewrite, ours or another's, has added an old version.
@@ -126,9 +133,10 @@ export class ArchiveEraser {
 
   async #pass(
     isInterrupted: () => boolean,
-    visit: (object: VersionedObject, pass: ArchivePass) => Promise<void>,
+    options: PassOptions,
+    visit: (object: VersionedObject, pass: Visit) => Promise<void>,
   ): Promise<ArchivePass> {
-    const { client, bucket, outboxName, since, onObject } = this.#options
+    const { client, bucket, outboxName, since } = this.#options
     const all: ArchivePass = { eventIds: new Set(), problems: [] }
     const objects = versionedObjects(client, {
       Bucket: bucket,
@@ -140,8 +148,8 @@ export class ArchiveEraser {
         if (isInterrupted()) return
         const { key, etag } = object
         if (this.#clean.has(key) && this.#clean.get(key) === etag) continue
-        onObject?.(key)
-        const pass: ArchivePass = { eventIds: new Set(), problems: [] }
+        options.onObject?.(key)
+        const pass: Visit = { ...options, eventIds: new Set(), problems: [] }
         if (parseKey(outboxName, key)?.hasArchiveName === true)
           await visit(object, pass).catch((why: unknown) => pass.problems.push({ key, why: explained(why) }))
         else
@@ -161,7 +169,7 @@ export class ArchiveEraser {
   }
 
   /** @returns the current version, which has no line of the aggregate. Undefined if the object is gone. */
-  async #eraseCurrent(key: string, pass: ArchivePass): Promise<Current | undefined> {
+  async #eraseCurrent(key: string, pass: Visit): Promise<Current | undefined> {
     const { bucket, bucketOwner } = this.#options
     for (let tries = 1; ; tries += 1) {
       const content = await this.#read(key, undefined, pass)
@@ -209,12 +217,7 @@ export class ArchiveEraser {
   }
 
   /** An old version cannot be rewritten. It is deleted only if that loses no other aggregate's events. */
-  async #eraseOld(
-    key: string,
-    version: string,
-    current: Current | undefined,
-    pass: ArchivePass,
-  ): Promise<void> {
+  async #eraseOld(key: string, version: string, current: Current | undefined, pass: Visit): Promise<void> {
     const { client, bucket, bucketOwner } = this.#options
     const content = await this.#read(key, version, pass)
     if (content === undefined || content.eventIds.length === 0) return
@@ -242,8 +245,9 @@ export class ArchiveEraser {
   }
 
   /** Undefined if the version is gone. @throws zlib's error if it is damaged, the SDK's error */
-  async #read(key: string, version: string | undefined, pass: ArchivePass): Promise<Content | undefined> {
-    const { client, bucket, aggregate, onEvent, isLeft } = this.#options
+  async #read(key: string, version: string | undefined, pass: Visit): Promise<Content | undefined> {
+    const { client, bucket, aggregate } = this.#options
+    const { onEvent, isLeft } = pass
     const object = await download(client, { Bucket: bucket, Key: key, VersionId: version }).catch(
       (error: unknown) => {
         if (!GONE.has(errorName(error))) throw error

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import type { Finding } from '../../cli/commands/doctor/check.js'
-import type { ErasePlan } from '../../cli/commands/erase/erase.js'
+import type { EraseDocument } from '../../cli/commands/erase/report-json.js'
 import type { ConsumerOutcome } from '../../cli/commands/history/history.js'
 import type { Status } from '../../cli/commands/status/status.js'
 
@@ -11,7 +11,7 @@ const DOCUMENT = 'the document'
 
 /** The fields that the docs may mark with `?`. A run need not have them, so the compiler checks their names. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
-  erase: ['otherConsumers'] satisfies (keyof ErasePlan)[],
+  erase: ['otherConsumers'] satisfies (keyof EraseDocument)[],
   status: ['customBus', 'leftBehind', 'notSearched', 'foreignConsumers'] satisfies (keyof Status)[],
   doctor: ['mend', 'isWarning', 'leftover'] satisfies (keyof Finding)[],
   history: ['isIgnored'] satisfies (keyof ConsumerOutcome)[],

@@ -52,18 +52,14 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
     const { erase } = await import('./erase.js')
-    const { ERASE_PRINTER } = await import('./report.js')
-    // The aggregate is not left to `withOutbox`. That picks the split that has rows, so a second run could erase
-    // another aggregate.
+    const { createPrinter } = await import('./report.js')
+    // `withOutbox` must not resolve a name with several slashes. It picks the split that has rows, so a second run
+    // could erase another aggregate.
     ended(
-      await withOutbox(options, terminal, (clients, outbox) =>
-        runChange(
-          erase({ clients, outbox, aggregate, options, clock: systemClock }),
-          ERASE_PRINTER,
-          options,
-          terminal,
-        ),
-      ),
+      await withOutbox(options, terminal, (clients, outbox) => {
+        const context = { clients, outbox, options, clock: systemClock }
+        return runChange(erase(context, aggregate), createPrinter(context), options, terminal)
+      }),
     )
   })
 }

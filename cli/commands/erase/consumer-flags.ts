@@ -5,7 +5,7 @@ import type { Account } from '../shared/deployment/deployment.js'
 import { parseStackName } from '../shared/deployment/stack-history.js'
 import { shellWord } from '../text.js'
 
-/** Null if it cannot be found. Never throws. */
+/** Null if the stack cannot be found. Never throws. */
 export async function findConsumerStack(
   { owningStack }: Account,
   { functionName }: Pick<Consumer, 'functionName'>,

@@ -1,6 +1,7 @@
-// A consumer's dead letters, in its queue and its bucket.
+// A consumer's dead letters, in the dead-letter queue and the bucket.
 
 import { parseSources } from '../../../lib/environment.js'
+import type { Feedback } from '../operation.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
 import { DeadLetters, type Survey } from '../shared/consumers/dead-letters.js'
 import type { Letter } from '../shared/consumers/letter.js'
@@ -8,139 +9,179 @@ import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
-import type { FullRoute } from '../shared/deployment/listeners.js'
 import { plural } from '../text.js'
-import { type Erasure, type Outcome, type Place, whyFailed } from './place.js'
+import type { ReadableTarget, Target } from './consumers-to-search.js'
+import { type Context, type Erasure, whyFailed } from './erasure.js'
+import { emptyFinding, type Finding, notReached, UNKNOWN } from './finding.js'
+import type { SeenNames } from './similar-names.js'
 import { type Judge, whoseLetters } from './whose-letters.js'
 
-/** What was not seen may be the aggregate's dead letter, so it counts as not delivered. */
-const UNKNOWN = 'unknown'
-
-export function unreadPlace(name: string, ...gaps: string[]): Place {
-  const outcome = async () => ({ events: 0, undelivered: [UNKNOWN], gaps })
-  return { name, find: outcome, erase: outcome }
+export interface LettersFinding extends Finding, SeenNames {
+  /** Absent if the consumer could not be read. */
+  readonly look?: Reading & { readonly target: ReadableTarget; readonly judge: Judge }
 }
 
-type LettersRoute = Pick<FullRoute, 'undeliveredArns' | 'unsourced'>
+interface Reading {
+  readonly source: DeadLetters
+  readonly survey: Survey
+  /** Milliseconds since the epoch. */
+  readonly readAt: number
+}
 
-export function lettersPlace(
-  erasure: Erasure,
-  route: LettersRoute,
-  consumer: Consumer,
-  judge: Judge = judgeBySource(erasure, route),
-): Place {
-  const { clients, options, clock, notes } = erasure
-  const source = new DeadLetters(clients, consumer, options, clock)
-  const choice = chooser(erasure, consumer, judge)
-  /** These messages may be the aggregate's. On a custom bus, `outbox recover` needs the event's row to deliver them. */
-  const stuck = async (): Promise<string[]> => {
-    let count = 0
-    for (const arn of route.undeliveredArns) count += (await queueDepth(clients, queueUrl(clients, arn))) ?? 0
-    return count === 0 ? [] : [`${plural(count, 'message')} of any aggregate in its undelivered queue`]
+export type ReadLetters = (consumer: Consumer) => Promise<Reading>
+
+/** Keeps each consumer's dead letters open until the command ends. */
+export class LetterSources {
+  readonly #context: Context
+  readonly #sources: Map<Consumer, DeadLetters> = new Map()
+
+  constructor(context: Context) {
+    this.#context = context
   }
-  const notSearched = (what: string): string =>
-    `not searched: ${what}. Deliver them as docs/operations.md#consumer-undelivered says`
-  return {
-    name: `consumer ${consumer.name}`,
-    find: async () => {
-      const survey = await source.survey()
-      const { chosen, gaps } = choice.planOf(survey)
-      notes.dead.set(
-        consumer.queueUrl,
-        survey.letters.map(({ shown }) => shown),
-      )
-      notes.deadReadAt = clock.now()
-      const dead =
-        chosen.length > 0 ? [plural(chosen.length, 'dead letter')] : gaps.length > 0 ? [UNKNOWN] : []
-      const messages = await stuck()
-      return {
-        events: chosen.length,
-        undelivered: [...dead, ...messages],
-        gaps: [...gaps, ...messages.map(notSearched)],
-      }
-    },
-    erase: async ({ isInterrupted }) => {
-      const { events, gaps } = await eraseLetters(erasure, source, choice, isInterrupted)
-      return { events, gaps: [...gaps, ...(await stuck()).map(notSearched)] }
-    },
-    close: () => source.close(),
+
+  createReader(): ReadLetters {
+    const { clients, options, clock } = this.#context
+    return async (consumer) => {
+      const source = this.#sources.get(consumer) ?? new DeadLetters(clients, consumer, options, clock)
+      this.#sources.set(consumer, source)
+      return { source, survey: await source.survey(), readAt: clock.now() }
+    }
+  }
+
+  close(): void {
+    for (const source of this.#sources.values()) source.close()
   }
 }
 
-/** For a consumer of the outbox's sources. Its letters can also show that the user meant a similar name. */
-function judgeBySource({ aggregate, outbox, notes }: Erasure, { unsourced }: LettersRoute): Judge {
+/** For a consumer of the outbox's listed sources. */
+export function judgeBySource({ aggregate, outbox, published }: Erasure, target: Target): Judge {
   const sources = parseSources(outbox.environment)
-  return (letters) => {
-    for (const { writtenFor } of letters) if (writtenFor !== undefined) notes.similar.note(writtenFor)
-    return whoseLetters(letters, { aggregate, published: notes.published, patterns: unsourced, sources })
-  }
+  const patterns = target.consumer === undefined ? [] : target.unsourced
+  return (letters) => whoseLetters(letters, { aggregate, published, patterns, sources })
 }
 
-interface Chooser {
-  readonly select: (letters: readonly Letter[]) => Letter[]
-  readonly planOf: (survey: Survey, chosen?: readonly Letter[]) => Plan
+export function reportUnread({ aggregate }: Erasure, place: string, whys: readonly string[]): LettersFinding {
+  return { aggregate, place, events: 0, undelivered: [UNKNOWN], gaps: whys.map(notReached), otherNames: [] }
 }
 
-function chooser({ notes }: Erasure, consumer: Consumer, judge: Judge): Chooser {
-  const orWait = consumer.bucket === undefined ? '' : ', or wait until they have moved to the bucket'
-  const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
-  const select = (letters: readonly Letter[]): Letter[] =>
-    judge(letters).ours.filter(({ shown }) => !notes.awaited.has(shown.eventId ?? ''))
-  return {
-    select,
-    planOf: ({ letters, gaps, unseen, cutGroups }, chosen = select(letters)) => {
-      // The queue's gap comes first.
-      const explained = gaps.map((gap, at) => (at === 0 && unseen > 0 ? `${gap}. ${remedy}` : gap))
-      // SQS's count may be too low, so it does not prove that such a group ends there.
-      if (unseen === 0 && cutGroups.size > 0)
-        explained.push(`SQS shows only the first ten of a FIFO group, so there may be more. ${remedy}`)
-      const { doubts } = judge(letters)
-      return {
-        chosen,
-        skipped: [],
-        unseen: Math.max(unseen, cutGroups.size),
-        gaps: [...explained, ...doubts],
-      }
-    },
-  }
-}
-
-/** It looks again first, because the keeper may have moved letters while the user read the plan. */
-async function eraseLetters(
+/** Never throws. */
+export async function searchLetters(
   erasure: Erasure,
+  target: Target,
+  read: ReadLetters,
+  judge: Judge,
+): Promise<LettersFinding> {
+  const place = `consumer ${target.name}`
+  if (target.consumer === undefined) return reportUnread(erasure, place, [target.why])
+  const look = { ...(await read(target.consumer)), target, judge }
+  const otherNames = look.survey.letters.flatMap(({ writtenFor }) => writtenFor ?? [])
+  const finding = { ...emptyFinding(erasure.aggregate, place), look, otherNames }
+  const { ours, doubts, unchecked = [] } = judge(look.survey.letters)
+  const unclear = [...explainHidden(look.survey, target.consumer), ...doubts]
+  const dead = ours.length > 0 ? [plural(ours.length, 'dead letter')] : unclear.length > 0 ? [UNKNOWN] : []
+  try {
+    const waiting = await countUndelivered(erasure, target)
+    const gaps = [...unchecked, ...[...unclear, ...waiting.map(explainUndelivered)].map(notReached)]
+    return { ...finding, events: ours.length, undelivered: [...dead, ...waiting], gaps }
+  } catch (error) {
+    return { ...finding, gaps: [...unchecked, notReached(whyFailed(error, erasure))] }
+  }
+}
+
+/** Leaves the letters of `awaited` events, and all letters without `--undelivered`. @throws the SDK's error */
+export async function eraseLetters(
+  context: Context,
+  found: LettersFinding,
+  awaited: ReadonlySet<string>,
+  feedback: Feedback,
+): Promise<Finding> {
+  if (found.look === undefined) return found
+  const { source, target, judge } = found.look
+  const select = (letters: readonly Letter[]): Letter[] =>
+    judge(letters).ours.filter(({ shown }) => !awaited.has(shown.eventId ?? ''))
+  const { removal, lastSeen, left, gaps } = await removeLetters(context, source, select, feedback)
+  const { doubts, unchecked = [] } = judge(lastSeen)
+  const whys = [
+    ...gaps,
+    ...doubts,
+    ...[...removal.failures].map(
+      ([id, { error }]) => `message ${id}: ${whyFailed(error, context, 'consumer')}`,
+    ),
+    ...(left.length === 0 ? [] : [`${plural(left.length, 'dead letter')} left: run it again`]),
+    ...(await countUndelivered(context, target)).map(explainUndelivered),
+  ]
+  return { ...found, events: removal.removed.size, gaps: [...unchecked, ...whys.map(notReached)] }
+}
+
+interface Removed {
+  readonly removal: Removal
+  readonly lastSeen: readonly Letter[]
+  /** The selected letters that the removal did not get to. */
+  readonly left: readonly Letter[]
+  /** Why there may be more letters. */
+  readonly gaps: readonly string[]
+}
+
+/** Looks again first, because the keeper may have moved letters while the user read the plan. */
+async function removeLetters(
+  { options }: Context,
   source: DeadLetters,
-  { select, planOf }: Chooser,
-  isInterrupted: () => boolean,
-): Promise<Outcome> {
-  const { options } = erasure
+  select: (letters: readonly Letter[]) => Letter[],
+  { isInterrupted }: Feedback,
+): Promise<Removed> {
   const removal = new Removal(source, {
     first: async () => undefined,
     keepsOrder: false,
     isInterrupted,
     onRemoved: () => undefined,
   })
-  const survey = await source.survey()
+  let lastSeen: readonly Letter[] = []
+  const planOf = (survey: Survey, chosen: readonly Letter[]): Plan => {
+    lastSeen = survey.letters
+    // A cut group may hide any number of letters, and the user has agreed to erase all of the aggregate's.
+    const unseen = Math.max(survey.unseen, survey.cutGroups.size)
+    return { chosen, skipped: [], unseen, gaps: explainHidden(survey, source.consumer) }
+  }
+  const first = await source.survey()
+  const plan = planOf(first, select(first.letters))
   const rounds = {
-    // A cut group may hide any number of letters, and the user has agreed to erase them all.
-    survey: { ...survey, unseen: Math.max(survey.unseen, survey.cutGroups.size) },
-    plan: planOf(survey),
+    survey: { ...first, unseen: plan.unseen },
+    plan,
     looksAgain: true,
     select,
     planOf,
     isNew: () => false,
     whyNew: 'it died during this run',
   } as const
-  const last = options.undelivered ? await removeInRounds(source, removal, rounds, options) : rounds.plan
-  const { removed, failures } = removal
+  const last = options.undelivered ? await removeInRounds(source, removal, rounds, options) : plan
   const left = [...last.chosen, ...last.skipped.map(({ letter }) => letter)].filter(
-    ({ shown }) => !removed.has(shown.messageId) && !failures.has(shown.messageId),
+    ({ shown }) => !removal.removed.has(shown.messageId) && !removal.failures.has(shown.messageId),
   )
-  return {
-    events: removed.size,
-    gaps: [
-      ...last.gaps,
-      ...[...failures].map(([id, { error }]) => `message ${id}: ${whyFailed(error, erasure, 'consumer')}`),
-      ...(left.length === 0 ? [] : [`${plural(left.length, 'dead letter')} left: run it again`]),
-    ],
-  }
+  return { removal, lastSeen, left, gaps: last.gaps }
+}
+
+/** Why a survey may have missed letters, and what to do. */
+function explainHidden({ gaps, unseen, cutGroups }: Survey, { bucket }: Consumer): string[] {
+  const orWait = bucket === undefined ? '' : ', or wait until they have moved to the bucket'
+  const remedy = `Run it again. If they are still hidden, redrive or drop the dead letters in front of them${orWait}`
+  // The queue's gap comes first.
+  const explained = gaps.map((gap, at) => (at === 0 && unseen > 0 ? `${gap}. ${remedy}` : gap))
+  // SQS's count may be too low, and so does not prove that a group ends after ten letters.
+  if (unseen === 0 && cutGroups.size > 0)
+    explained.push(`SQS shows only the first ten of a FIFO group, so there may be more. ${remedy}`)
+  return explained
+}
+
+/** An undelivered event may be the aggregate's. On a custom bus, `outbox recover` needs that event's row. */
+async function countUndelivered(
+  { clients }: Context,
+  { undeliveredArns }: ReadableTarget,
+): Promise<string[]> {
+  let count = 0
+  for (const arn of undeliveredArns) count += (await queueDepth(clients, queueUrl(clients, arn))) ?? 0
+  return count === 0 ? [] : [`${plural(count, 'message')} of any aggregate in its undelivered queue`]
+}
+
+function explainUndelivered(what: string): string {
+  return `not searched: ${what}. Deliver them as docs/operations.md#consumer-undelivered says`
 }

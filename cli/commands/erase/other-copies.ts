@@ -9,13 +9,13 @@ import type { Deployment } from '../shared/deployment/deployment.js'
 import { findOtherRules, findOtherSubscribers, readBusRules } from '../shared/deployment/listeners.js'
 import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { plural } from '../text.js'
-import type { OtherCopy } from './notes.js'
-import { type Erasure, whyFailed } from './place.js'
+import { type Context, whyFailed } from './erasure.js'
+import { notChecked, type OtherCopy, type Remarks } from './finding.js'
 
 const HOUR = 3_600
 const DAY = 24 * HOUR
 
-/** It rounds up, so that the answer is never too early. */
+/** Rounds up, so that the answer is never too early. */
 function span(seconds: number): string {
   return seconds > DAY ? plural(Math.ceil(seconds / DAY), 'day') : plural(Math.ceil(seconds / HOUR), 'hour')
 }
@@ -26,15 +26,25 @@ function within(seconds: number): string {
 
 const BY_TTL = ', plus a few days for TTL'
 
-/** Reads the deployed limits where it can. It never throws: a limit that it cannot read is `unknown`. */
-export async function otherCopies(erasure: Erasure, consumers: readonly Consumer[]): Promise<OtherCopy[]> {
-  const { archiveSince } = erasure.options
+/** Reads how long the buses and the consumers keep copies. Never throws: a limit that cannot be read is `unknown`. */
+export async function readDeployedCopies(
+  context: Context,
+  consumers: readonly Consumer[],
+): Promise<OtherCopy[]> {
   const orUnknown = (place: string, copies: Promise<OtherCopy[]>): Promise<OtherCopy[]> =>
-    copies.catch((error: unknown) => [events(place, `unknown: ${whyFailed(error, erasure)}`)])
+    copies.catch((error: unknown) => [events(place, `unknown: ${whyFailed(error, context)}`)])
   const read = await Promise.all([
-    orUnknown('bus', onBuses(erasure)),
-    ...consumers.map((one) => orUnknown(`consumer ${one.name}`, ofConsumer(erasure, one))),
+    orUnknown('bus', onBuses(context)),
+    ...consumers.map((one) => orUnknown(`consumer ${one.name}`, ofConsumer(context, one))),
   ])
+  return read.flat()
+}
+
+/** Adds the copies that every outbox has to those that the search found. */
+export function listOtherCopies(
+  { options: { archiveSince } }: Context,
+  found: readonly OtherCopy[],
+): OtherCopy[] {
   return [
     events("table's stream", within(DAY)),
     events("table's point-in-time recovery", within(35 * DAY)),
@@ -42,8 +52,7 @@ export async function otherCopies(erasure: Erasure, consumers: readonly Consumer
     events('buckets of a former archive, consumer or retry', 'when you delete them'),
     ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
     events("redrive queue, bus's dead-letter queue", within(14 * DAY)),
-    ...read.flat(),
-    ...erasure.notes.copies,
+    ...found,
     { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },
     { place: 'logs', holds: 'IDs', expires: "after each log group's retention" },
     { place: "consumers' logs", holds: 'errors', expires: "after each log group's retention" },
@@ -56,7 +65,7 @@ function events(place: string, expires: string): OtherCopy {
   return { place, holds: 'events', expires }
 }
 
-async function onBuses({ clients, outbox }: Erasure): Promise<OtherCopy[]> {
+async function onBuses({ clients, outbox }: Context): Promise<OtherCopy[]> {
   const { classic, custom } = outboxBuses(outbox)
   const copies: OtherCopy[] = []
   const days = custom === undefined ? undefined : await (await clients.customBus()).retentionDays(custom)
@@ -74,7 +83,7 @@ async function onBuses({ clients, outbox }: Erasure): Promise<OtherCopy[]> {
 }
 
 async function ofConsumer(
-  { clients }: Erasure,
+  { clients }: Context,
   { name, queueUrl, inbox, hasHold }: Consumer,
 ): Promise<OtherCopy[]> {
   const attributes = await queueAttributes(clients, Promise.resolve(queueUrl))
@@ -91,13 +100,13 @@ async function ofConsumer(
   return [...copies, { place: `inbox of ${name}`, holds: 'IDs', expires }]
 }
 
-/** Notes what the user's own rules and subscribers deliver. @throws the SDK's error */
-export async function noteOtherTargets(
-  erasure: Erasure,
+/** Finds where the user's own rules and subscribers deliver. @throws the SDK's error */
+export async function findOtherTargets(
+  context: Context,
   deployment: Deployment,
   routes: readonly ConsumerRoute[],
-): Promise<void> {
-  const { copies, notChecked } = erasure.notes
+): Promise<Remarks> {
+  const copies: OtherCopy[] = []
   const note = (place: string, where: string): void =>
     void copies.push({ place, holds: 'events', expires: `unknown: look in ${where}` })
   for (const { name, targets } of await findOtherRules(deployment, routes)) {
@@ -108,11 +117,14 @@ export async function noteOtherTargets(
   }
   for (const { name, targetArn } of await findOtherSubscribers(deployment, routes))
     note(`target of the subscriber ${name}`, targetArn)
-  // Another source's rule matters too, because it may fill a consumer's queue.
+  // Another source's rule may fill a consumer's queue too.
   const denied = (await readBusRules(deployment)).filter(
     ({ targets, isOfConsumer }) => targets === undefined && !isOfConsumer,
   )
   const names = denied.map(({ name }) => name).sort()
-  if (names.length > 0)
-    notChecked.push({ place: `targets of ${names.join(', ')}`, why: whyFailed(denied[0]?.denial, erasure) })
+  if (names.length === 0) return { copies, gaps: [] }
+  return {
+    copies,
+    gaps: [notChecked(`targets of ${names.join(', ')}`, whyFailed(denied[0]?.denial, context))],
+  }
 }

@@ -1,12 +1,14 @@
-// The outbox's table and its dead-letter queue.
+// The outbox's table, and the notices in the outbox's dead-letter queue.
 
 import { DeleteCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { paginate } from '../../../lib/aws/paginate.js'
 import { errorName } from '../../../lib/errors.js'
 import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
-import { dueBy, keyAttributes, rowKey } from '../../../lib/store/row.js'
+import { dueBy, keyAttributes, type RowIdentity, rowKey } from '../../../lib/store/row.js'
 import { groupBy } from '../../../lib/util/collections.js'
+import type { AggregateName } from '../arguments.js'
+import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import { browseQueue, MAX_BROWSED_MESSAGES } from '../shared/aws/browse-queue.js'
@@ -17,7 +19,8 @@ import { eventsInTable, type FoundEvents } from '../shared/events/find-events.js
 import { deathInMessage } from '../shared/rows/notices.js'
 import { isOfAggregate } from '../shared/rows/select-rows.js'
 import { plural } from '../text.js'
-import type { Erasure, Outcome, Place } from './place.js'
+import { type Context, type PublishedEvent, whyFailed } from './erasure.js'
+import { emptyFinding, type Finding, type Gap, notReached } from './finding.js'
 
 const BEING_COPIED =
   'the sweeper may be copying them to the archive or into a notice. That can take about an hour. Then run it again'
@@ -27,61 +30,80 @@ const explainNotIndexed = (): string =>
   'The table has no sort key, so events that were published before the archive was switched on cannot be found. ' +
   `They expire by TTL. Look for them with ${inlineCommand('list --status published --scan')}.`
 
-/** Erases only the rows that `find` saw, and none that was published since: the consumers were not checked for it. */
-export function tablePlace(erasure: Erasure): Place {
-  const { clients, outbox, aggregate, options, notes } = erasure
-  const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [explainNotIndexed()] : []
-  const read = async (): Promise<FoundEvents> => {
-    const { events, gaps } = await eventsInTable(clients, outbox, {
-      aggregate,
-      limit: Number.POSITIVE_INFINITY,
-    })
-    return { events, gaps: [...gaps, ...unindexed] }
-  }
-  let shown: FoundEvents['events'] = []
+export interface TableFinding extends Finding {
+  readonly rows: FoundEvents['events']
+  readonly published: readonly PublishedEvent[]
+}
+
+/** @throws the SDK's error */
+export async function searchTable(context: Context, aggregate: AggregateName): Promise<TableFinding> {
+  const { events: rows, gaps } = await readRows(context, aggregate)
+  const waiting = rows.filter(({ status }) => status !== 'published')
+  const undelivered = [...groupBy(waiting, ({ status }) => status)].map(([status, some]) =>
+    plural(some.length, `${status} event`),
+  )
+  const states = await readStates(context, aggregate, rows)
+  const published = rows
+    .map((row, at) => ({ ...row, publishedAt: Date.parse(String(states[at]?.[ATTRIBUTE.publishedAt])) }))
+    .filter(({ status }) => status === 'published')
+  const copied = states.filter((state) => isBeingCopied(state, context)).length
+  const late = copied === 0 ? [] : [`${plural(copied, 'event')} would be left: ${BEING_COPIED}`]
   return {
-    name: 'table',
-    find: async () => {
-      const { events, gaps } = await read()
-      shown = events
-      const waiting = events.filter(({ status }) => status !== 'published')
-      const undelivered = [...groupBy(waiting, ({ status }) => status)].map(([status, some]) =>
-        plural(some.length, `${status} event`),
-      )
-      const states = await rowStates(erasure, events)
-      for (const [at, event] of events.entries()) {
-        const publishedAt = Date.parse(String(states[at]?.[ATTRIBUTE.publishedAt]))
-        if (event.status === 'published') notes.published.set(event.eventId, { ...event, publishedAt })
-      }
-      const copied = states.filter((state) => isBeingCopied(state, erasure)).length
-      const late = copied === 0 ? [] : [`${plural(copied, 'event')} would be left: ${BEING_COPIED}`]
-      return { events: events.length, undelivered, gaps: [...gaps, ...late] }
-    },
-    erase: async ({ isInterrupted }) => {
-      let events = 0
-      const refused = new Map<string, string>()
-      for (const { eventId, status } of shown) {
-        if (isInterrupted()) break
-        if (status !== 'published' && options.undelivered !== true) continue
-        if (notes.mustStay(eventId)) continue
-        if (await deleteUnlessCopied(erasure, eventId, status === 'published')) events += 1
-        else refused.set(eventId, status)
-      }
-      const left = await read()
-      const mayBeCopied = left.events.some(({ eventId, status }) => refused.get(eventId) === status)
-      const remedy = mayBeCopied ? BEING_COPIED : 'run it again'
-      const late = left.events.length === 0 ? [] : [`${plural(left.events.length, 'event')} left: ${remedy}`]
-      return { events, gaps: [...left.gaps, ...late] }
-    },
+    aggregate,
+    place: 'table',
+    events: rows.length,
+    undelivered,
+    gaps: [...gaps, ...late].map(notReached),
+    rows,
+    published,
   }
+}
+
+/**
+ * Erases only the rows of the plan. A row that was published since then stays, because no consumer was checked for that event.
+ *
+ * @throws the SDK's error
+ */
+export async function eraseRows(
+  context: Context,
+  found: TableFinding,
+  kept: ReadonlySet<string>,
+  { isInterrupted }: Feedback,
+): Promise<Finding> {
+  const { options } = context
+  const { aggregate, rows } = found
+  let events = 0
+  const refused = new Map<string, string>()
+  for (const { eventId, status } of rows) {
+    if (isInterrupted()) break
+    if (status !== 'published' && options.undelivered !== true) continue
+    if (kept.has(eventId)) continue
+    if (await deleteUnlessCopied(context, { ...aggregate, eventId }, status === 'published')) events += 1
+    else refused.set(eventId, status)
+  }
+  const left = await readRows(context, aggregate)
+  const mayBeCopied = left.events.some(({ eventId, status }) => refused.get(eventId) === status)
+  const remedy = mayBeCopied ? BEING_COPIED : 'run it again'
+  const late = left.events.length === 0 ? [] : [`${plural(left.events.length, 'event')} left: ${remedy}`]
+  return { ...found, events, gaps: [...left.gaps, ...late].map(notReached) }
+}
+
+async function readRows({ clients, outbox }: Context, aggregate: AggregateName): Promise<FoundEvents> {
+  const { events, gaps } = await eventsInTable(clients, outbox, {
+    aggregate,
+    limit: Number.POSITIVE_INFINITY,
+  })
+  const unindexed = outbox.keys.sortKey === undefined && hasArchive(outbox) ? [explainNotIndexed()] : []
+  return { events, gaps: [...gaps, ...unindexed] }
 }
 
 /** How far this machine's clock may be behind. Milliseconds. */
 const CLOCK_SLACK = 5 * 60_000
 
 /** The delivery state of each event's row. With a sort key, `grantErase` can only query. */
-async function rowStates(
-  { clients, outbox, aggregate }: Erasure,
+async function readStates(
+  { clients, outbox }: Context,
+  aggregate: AggregateName,
   events: FoundEvents['events'],
 ): Promise<(StoredRow | undefined)[]> {
   const attributes = [ATTRIBUTE.shard, ATTRIBUTE.due, ATTRIBUTE.publishedAt]
@@ -111,7 +133,7 @@ async function rowStates(
 }
 
 /** Predicts the condition of `deleteUnlessCopied`, for the plan. */
-function isBeingCopied(row: StoredRow | undefined, { clock }: Erasure): boolean {
+function isBeingCopied(row: StoredRow | undefined, { clock }: Context): boolean {
   const owner = ownerOf(String(row?.[ATTRIBUTE.shard]))
   const isDue = String(row?.[ATTRIBUTE.due]) < dueBy(clock.now() + CLOCK_SLACK)
   return owner === OWNER.notice || (owner === OWNER.archive && isDue)
@@ -119,13 +141,13 @@ function isBeingCopied(row: StoredRow | undefined, { clock }: Erasure): boolean 
 
 /**
  * Leaves a row that a worker may have read for the archive or a notice. The copy could be written after this run, and
- * the row is the only sign of that for the next one. For the same reason, it leaves one that has just been published.
+ * the row is the next run's only sign of the copy. A row that has just been published stays for the same reason.
  *
  * @returns whether the row is gone
  */
 async function deleteUnlessCopied(
-  { clients, outbox, aggregate, clock }: Erasure,
-  eventId: string,
+  { clients, outbox, clock }: Context,
+  row: RowIdentity,
   wasPublished: boolean,
 ): Promise<boolean> {
   const copied = 'begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon)'
@@ -133,7 +155,7 @@ async function deleteUnlessCopied(
     await clients.documents.send(
       new DeleteCommand({
         TableName: outbox.tableName,
-        Key: keyAttributes(rowKey({ ...aggregate, eventId }, outbox.keys), outbox.keys),
+        Key: keyAttributes(rowKey(row, outbox.keys), outbox.keys),
         ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
         ExpressionAttributeNames: {
           '#shard': ATTRIBUTE.shard,
@@ -155,48 +177,54 @@ async function deleteUnlessCopied(
   }
 }
 
-/** It goes by the key in each notice, so it also finds those whose rows are gone. */
-export function noticesPlace(erasure: Erasure): Place {
-  const { clients, outbox, aggregate, options, clock } = erasure
-  const browse = async (
-    ours: 'putBack' | 'delete',
-    isDone: () => boolean,
-  ): Promise<Outcome & { readonly deleted: number }> => {
-    const url = requireResource(outbox, 'deadLetterQueueUrl')
-    const seen = new Set<string | undefined>()
-    let events = 0
-    const { deleted, isCut } = await browseQueue(clients, {
-      url,
-      maxMessages: MAX_BROWSED_MESSAGES,
-      clock,
-      isDone,
-      visit: ({ MessageId, Body }) => {
-        seen.add(MessageId)
-        const death = deathInMessage(Body, outbox)
-        if (death === undefined || !isOfAggregate(death, aggregate)) return 'putBack'
-        events += 1
-        return ours
-      },
-    })
-    const queue = { url, isFifo: false, seen: seen.size - deleted }
-    const confirmation = { clock, waits: deleted > 0, isStopped: isDone }
-    const isWhole = !isCut && (await confirmEmpty(clients, queue, confirmation)) === 0
-    const gap = 'did not see every message: there are too many, or someone else is reading them'
-    return { events, deleted, gaps: isWhole ? [] : [gap] }
-  }
-  return {
-    name: 'dead-letter queue',
-    find: async () => {
-      const { events, gaps } = await browse('putBack', () => false)
-      return { events, gaps, undelivered: events === 0 ? [] : [plural(events, 'notice')] }
+/** Never throws. */
+export async function searchNotices(context: Context, aggregate: AggregateName): Promise<Finding> {
+  const { events, gaps } = await browseNotices(context, aggregate, 'putBack', () => false).catch(
+    (error: unknown) => ({ events: 0, gaps: [notReached(whyFailed(error, context))] }),
+  )
+  const undelivered = events === 0 ? [] : [plural(events, 'notice')]
+  return { ...emptyFinding(aggregate, 'dead-letter queue'), events, undelivered, gaps }
+}
+
+/** @throws the SDK's error */
+export async function eraseNotices(
+  context: Context,
+  found: Finding,
+  { isInterrupted }: Feedback,
+): Promise<Finding> {
+  const action = context.options.undelivered ? 'delete' : 'putBack'
+  const { events, deleted, gaps } = await browseNotices(context, found.aggregate, action, isInterrupted)
+  const left =
+    events > deleted ? [notReached(`${plural(events - deleted, 'notice')} left: run it again`)] : []
+  return { ...found, events: deleted, gaps: [...gaps, ...left] }
+}
+
+/** Goes by the key in each notice, and so also finds the notices whose rows are gone. */
+async function browseNotices(
+  { clients, outbox, clock }: Context,
+  aggregate: AggregateName,
+  action: 'putBack' | 'delete',
+  isDone: () => boolean,
+): Promise<{ readonly events: number; readonly deleted: number; readonly gaps: readonly Gap[] }> {
+  const url = requireResource(outbox, 'deadLetterQueueUrl')
+  const seen = new Set<string | undefined>()
+  let events = 0
+  const { deleted, isCut } = await browseQueue(clients, {
+    url,
+    maxMessages: MAX_BROWSED_MESSAGES,
+    clock,
+    isDone,
+    visit: ({ MessageId, Body }) => {
+      seen.add(MessageId)
+      const death = deathInMessage(Body, outbox)
+      if (death === undefined || !isOfAggregate(death, aggregate)) return 'putBack'
+      events += 1
+      return action
     },
-    erase: async ({ isInterrupted }) => {
-      const { events, deleted, gaps } = await browse(
-        options.undelivered ? 'delete' : 'putBack',
-        isInterrupted,
-      )
-      const left = events > deleted ? [`${plural(events - deleted, 'notice')} left: run it again`] : []
-      return { events: deleted, gaps: [...gaps, ...left] }
-    },
-  }
+  })
+  const queue = { url, isFifo: false, seen: seen.size - deleted }
+  const confirmation = { clock, waits: deleted > 0, isStopped: isDone }
+  const isWhole = !isCut && (await confirmEmpty(clients, queue, confirmation)) === 0
+  const gap = notReached('did not see every message: there are too many, or someone else is reading them')
+  return { events, deleted, gaps: isWhole ? [] : [gap] }
 }

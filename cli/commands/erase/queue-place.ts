@@ -1,92 +1,86 @@
-// A consumer's own queue. Receiving from it would use up tries, so its inbox has to tell what is still on its way.
+// A consumer's own queue. Receiving messages would use up their tries, so the inbox has to show what is not handled yet.
 
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { queueAttributes, queueDepth } from '../shared/aws/queues.js'
 import { COUNT_LAG } from '../shared/aws/unseen-messages.js'
+import type { ShownLetter } from '../shared/consumers/letter.js'
 import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
-import { expectedDelivery, type Subscription } from '../shared/deployment/expected-delivery.js'
+import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
 import { restartsIn } from '../shared/events/places.js'
 import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
 import type { OutcomeKind } from '../shared/outcomes/outcome.js'
 import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outcomes.js'
 import { isoTime, plural } from '../text.js'
-import { isBare, type PublishedEvent } from './notes.js'
-import { type Erasure, type Finding, NOTHING, type Place, whyFailed } from './place.js'
+import type { ReadableTarget } from './consumers-to-search.js'
+import { type Erasure, isBare, listMatching, type PublishedEvent, whyFailed } from './erasure.js'
+import { emptyFinding, type Finding, notChecked, notReached, UNKNOWN } from './finding.js'
 
 const DAY = 86_400_000
 const POLL_INTERVAL = 5_000
 const MAX_RETENTION_SECONDS = 14 * 86_400
 
-/** The consumer's deployed subscription, if the role may read it. */
-type ReadSubscription = () => Promise<Subscription | undefined>
+const NOT_CHECKED = {
+  noInbox: 'it has no inbox, so nothing records what it has handled',
+  noEvents: 'a held copy can be found only through its event, and the table and the archive have none',
+  bare: 'its inbox knows an event without metadata by another ID',
+  setAside:
+    'it has messages. A dead, dropped or ignored event may be one of them, if it was replayed or is late',
+  passed: 'its position has passed some events without a record. A late copy may still arrive',
+  unrecorded: 'it has no record of some events, which it may have ignored. A queued copy may still arrive',
+} as const
 
-/** It erases nothing. Search it last, because it needs the other places' notes. */
-export function queuePlace(
+interface QueueToCheck extends Pick<ReadableTarget, 'consumer' | 'patterns' | 'subscription'> {
+  /** The consumer's dead letters. */
+  readonly letters: readonly ShownLetter[]
+  /** Milliseconds since the epoch. */
+  readonly lettersReadAt: number
+}
+
+export interface QueueFinding extends Finding {
+  /** The IDs of the events that the consumer has yet to finish, at this check or an earlier one. */
+  readonly kept: readonly string[]
+  /** The IDs of the events that were dead letters at this check. */
+  readonly dead: readonly (string | null)[]
+}
+
+/** Never throws. @param earlier the plan's check of the same queue */
+export async function checkQueue(
   erasure: Erasure,
-  patterns: readonly unknown[],
-  consumer: Consumer,
+  queue: QueueToCheck,
   feedback: Feedback,
-  subscription: ReadSubscription,
-): Place {
-  const { notes } = erasure
-  const name = `queue of ${consumer.name}`
-  const notChecked = (why: string): Finding => {
-    notes.addNotChecked(name, why)
-    return NOTHING
-  }
-  const wasDead = new Set<string | null>()
-  const check = async (): Promise<Finding> => {
-    const { inbox } = consumer
-    if (inbox === undefined) return notChecked('it has no inbox, so nothing records what it has handled')
-    if (consumer.hasHold === true && notes.published.size === 0)
-      return notChecked(
-        'a held copy can be found only through its event, and the table and the archive have none',
-      )
-    const meant = notes.listMatching(patterns)
-    const events = meant.filter((event) => !isBare(event))
-    if (events.length < meant.length) notChecked('its inbox knows an event without metadata by another ID')
-    if (events.length === 0) return NOTHING
-    try {
-      const queue = await readQueue(
-        erasure,
-        { ...consumer, inbox, patterns },
-        { events, wasDead, subscription },
-        feedback,
-      )
-      const { held, unfinished: queued, unrecorded: unsure, setAside, passed } = queue
-      for (const { eventId } of notes.dead.get(consumer.queueUrl) ?? []) wasDead.add(eventId)
-      for (const { eventId } of [...held, ...queued]) notes.awaited.add(eventId)
-      if (setAside.length > 0)
-        notChecked(
-          'it has messages. A dead, dropped or ignored event may be one of them, if it was replayed or is late',
-        )
-      if (passed.length > 0)
-        notChecked('its position has passed some events without a record. A late copy may still arrive')
-      if (unsure.length > 0)
-        notChecked(
-          'it has no record of some events, which it may have ignored. A queued copy may still arrive',
-        )
-      return findingOf(erasure, { held, queued, unsure }, queue.lifetime)
-    } catch (error) {
-      if (!isDenied(error)) throw error
-      return notChecked(explainReadError(error, erasure.options))
-    }
-  }
-  let found = NOTHING
-  return {
-    name,
+  earlier?: QueueFinding,
+): Promise<QueueFinding> {
+  const { consumer, patterns, letters } = queue
+  const { name, inbox, hasHold } = consumer
+  const place = `queue of ${name}`
+  const report = (unchecked: readonly string[], found: Partial<QueueFinding> = {}): QueueFinding => ({
+    ...emptyFinding(erasure.aggregate, place),
     isOnlyChecked: true,
-    find: async () => {
-      found = await check().catch((error: unknown) => ({
-        events: 0,
-        undelivered: ['unknown'],
-        gaps: [whyFailed(error, erasure, 'consumer')],
-      }))
-      return found
-    },
-    erase: async () => ({ events: 0, gaps: found.gaps }),
+    dead: [],
+    ...found,
+    gaps: [...unchecked.map((why) => notChecked(place, why)), ...(found.gaps ?? [])],
+    kept: [...(earlier?.kept ?? []), ...(found.kept ?? [])],
+  })
+  if (inbox === undefined) return report([NOT_CHECKED.noInbox])
+  if (hasHold === true && erasure.published.size === 0) return report([NOT_CHECKED.noEvents])
+  const meant = listMatching(erasure, patterns)
+  const events = meant.filter((event) => !isBare(event))
+  const unchecked: string[] = events.length < meant.length ? [NOT_CHECKED.bare] : []
+  if (events.length === 0) return report(unchecked)
+  try {
+    const sought = { ...queue, events, wasDead: new Set(earlier?.dead) }
+    const inQueue = await readQueue(erasure, { ...consumer, inbox, patterns }, sought, feedback)
+    for (const group of ['setAside', 'passed', 'unrecorded'] as const)
+      if (inQueue[group].length > 0) unchecked.push(NOT_CHECKED[group])
+    return report(unchecked, { ...judgeQueue(erasure, inQueue), dead: letters.map(({ eventId }) => eventId) })
+  } catch (error) {
+    if (isDenied(error)) return report([...unchecked, explainReadError(error, erasure.options)])
+    return report(unchecked, {
+      undelivered: [UNKNOWN],
+      gaps: [notReached(whyFailed(error, erasure, 'consumer'))],
+    })
   }
 }
 
@@ -115,31 +109,30 @@ function groupOf(kind: OutcomeKind, wasDead: boolean): Group | undefined {
   return wasDead && isSilent ? 'unfinished' : GROUPS[kind]
 }
 
-interface Sought {
+interface Sought extends QueueToCheck {
   readonly events: readonly PublishedEvent[]
-  /** The IDs of those that were dead letters at an earlier check. */
+  /** The IDs of the events that were dead letters at an earlier check. */
   readonly wasDead: ReadonlySet<string | null>
-  readonly subscription: ReadSubscription
 }
 
 /** The events that can be in the queue. */
 interface InQueue extends Readonly<Record<Group, readonly PublishedEvent[]>> {
-  /** For how long after its publication an event can be there. Milliseconds. */
+  /** For how long after publication an event can be there. Milliseconds. */
   readonly lifetime: number
 }
 
 /**
- * It reads in the order in which an event moves: the queue before the inbox. An event that is nowhere may just have been
- * redriven, so a count of 0 is believed only once it has had the time to catch up.
+ * Reads in the order in which an event moves: the queue before the inbox. An event that is nowhere may just have been
+ * redriven, so a count of 0 is believed only after SQS has had the time to catch up.
  */
 async function readQueue(
-  { clients, outbox, aggregate, options, clock, notes }: Erasure,
+  { clients, outbox, aggregate, options, clock }: Erasure,
   consumer: Consumer & Required<Pick<ConsumerEvidence, 'inbox' | 'patterns'>>,
-  { events, wasDead, subscription }: Sought,
+  { events, wasDead, subscription, letters, lettersReadAt }: Sought,
   { progress }: Feedback,
 ): Promise<InQueue> {
   const url = Promise.resolve(consumer.queueUrl)
-  const until = (notes.deadReadAt ?? clock.now()) + COUNT_LAG
+  const until = lettersReadAt + COUNT_LAG
   const attributes = await queueAttributes(clients, url)
   const retention = Number(attributes?.['MessageRetentionPeriod'] ?? MAX_RETENTION_SECONDS) * 1_000
   // The bus may try for a day before the queue's retention begins. The inbox forgets an event after its TTL.
@@ -148,18 +141,17 @@ async function readQueue(
   // If the records cannot be read, no event counts as dropped, and a passed one may have been skipped.
   const records = await readAggregateRecords(clients, outbox, aggregate).catch(() => undefined)
   const hasRestarted = consumer.hasHold === true && restartsIn(events).firsts.length > 0
-  const letters = notes.dead.get(consumer.queueUrl) ?? []
   for (;;) {
     const now = clock.now()
     const depth = await queueDepth(clients, url)
-    // The place of its dead letters reports their gaps and its undelivered queue.
+    // `searchLetters` reports hidden dead letters and the undelivered queue.
     const evidence = { ...consumer, letters, letterGaps: [], queued: depth ?? 0, undelivered: 0 }
     const facts = { aggregate, events, records, hasRestarted, now }
     const { outcomes, unread } = await readOutcomes(clients, evidence, facts, options)
     // The inbox is still worth checking for a role that may not read positions.
     for (const { part, error } of unread) if (part !== 'position' || !isDenied(error)) throw error
     const deployed = outcomes.some(({ kind }) => kind === 'passed') ? await subscription() : undefined
-    // An event that had a handler was not ignored. It is late, and still runs when it arrives.
+    // An event that had a handler was not ignored. Such an event is late, and still runs on arrival.
     const isLate = events.map(
       (event) => deployed && expectedDelivery(deployed, event, event.publishedAt).kind === 'expected',
     )
@@ -188,26 +180,29 @@ async function readQueue(
   }
 }
 
-/** A consumer stores nothing for an event that it ignores, so `--undelivered` does not wait for an `unsure` one. */
-function findingOf(
+/** A consumer stores nothing for an ignored event, so `--undelivered` does not wait for an unrecorded one. */
+function judgeQueue(
   { options }: Erasure,
-  { held, queued, unsure }: Readonly<Record<'held' | 'queued' | 'unsure', readonly PublishedEvent[]>>,
-  lifetime: number,
-): Finding {
+  { held, unfinished, unrecorded, lifetime }: InQueue,
+): Pick<QueueFinding, 'undelivered' | 'gaps' | 'kept'> {
   const count = ({ length }: readonly PublishedEvent[], noun: string): string[] =>
     length === 0 ? [] : [plural(length, noun)]
-  const awaited = [...count(held, 'held event'), ...count(queued, 'unhandled event')]
+  const awaited = [...count(held, 'held event'), ...count(unfinished, 'unhandled event')]
   const gaps: string[] = []
   if (awaited.length > 0)
     gaps.push(
       `${awaited.join(' and ')} may still reach the handler. ${inlineCommand(options.json ? 'history' : 'history <Type/id>')} shows why. Run it again once each is handled or dead, or the queue is empty`,
     )
-  if (unsure.length > 0 && options.undelivered !== true) {
-    const end = unsure.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime
+  if (unrecorded.length > 0 && options.undelivered !== true) {
+    const end = unrecorded.reduce((last, { publishedAt }) => Math.max(last, publishedAt), 0) + lifetime
     gaps.push(
-      `${plural(unsure.length, 'event')} may still reach the handler, or may have been ignored or filtered out. ` +
+      `${plural(unrecorded.length, 'event')} may still reach the handler, or may have been ignored or filtered out. ` +
         `Run it again when the queue is empty, or after ${isoTime(end)}. To go ahead now, use --undelivered`,
     )
   }
-  return { events: 0, undelivered: [...awaited, ...count(unsure, 'unrecorded event')], gaps }
+  return {
+    undelivered: [...awaited, ...count(unrecorded, 'unrecorded event')],
+    gaps: gaps.map(notReached),
+    kept: [...held, ...unfinished].map(({ eventId }) => eventId),
+  }
 }

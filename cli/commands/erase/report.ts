@@ -1,79 +1,72 @@
-import type { Printer, Report } from '../operation.js'
+import type { Preview, Printer, Report } from '../operation.js'
 import { aggregateWord } from '../printed-command.js'
 import { consumerText } from '../shared/consumers/consumer-status.js'
 import { listFirst, printable, shellWord, textTable } from '../text.js'
-import type { ErasePlan, Named } from './erase.js'
-import type { Finding, Outcome } from './place.js'
+import type { Context } from './erasure.js'
+import type { Gap } from './finding.js'
+import { type EraseDocument, toDocument } from './report-json.js'
+import { hasUndelivered, isComplete, isMistyped, type Result } from './result.js'
 
-export const ERASE_PRINTER: Printer<ErasePlan, readonly Named<Outcome>[]> = {
-  dryRun: (plan) => report(plan, plan.found, true),
-  preview: (plan) => {
-    const { outbox, aggregate, found, undelivered, similar } = plan
-    if (similar.length > 0) return undefined
-    const lines = [...placeLines('FOUND', found), ...notCheckedLines(plan)]
-    if (undelivered === 'refused')
-      return {
-        lines,
-        refusal:
-          'Nothing was done, because some events are not delivered, or may not be. Deliver them first, or use --undelivered to go ahead and erase those that are found',
-      }
-    if (undelivered === 'allowed')
-      lines.push('What is erased before its delivery will never arrive. An ordered consumer will see a gap.')
-    const what = `the type ${aggregate.aggregateType} and the ID ${aggregate.aggregateId}`
-    return { lines, question: `Erase the events of ${outbox} with ${what} for good` }
-  },
-  result: (places, plan) => report(plan, places, false),
-}
-
-function report(plan: ErasePlan, places: readonly Named<Outcome>[], dryRun: boolean): Report {
-  const { outbox, aggregate, found, copies, notChecked, otherConsumers, similar } = plan
-  const complete = similar.length === 0 && places.every(({ gaps }) => gaps.length === 0)
-  const nothingFound = [...found, ...places].every(({ events }) => events === 0)
-  const rows = copies.map(({ place, holds, expires }) => [place, holds, expires])
+export function createPrinter(context: Context): Printer<Result, Result> {
   return {
-    json: {
-      outbox,
-      ...aggregate,
-      dryRun,
-      complete,
-      nothingFound,
-      similar,
-      places,
-      notChecked,
-      otherCopies: copies,
-      ...(otherConsumers.length > 0 && { otherConsumers }),
-    },
-    lines: [
-      ...placeLines(dryRun ? 'FOUND' : 'ERASED', places),
-      ...notCheckedLines(plan),
-      ...otherConsumerLines(plan),
-      '',
-      ...textTable(['NOT ERASED', 'MAY HOLD', 'EXPIRES'], rows),
-      '',
-      printable(summary(plan, places, { dryRun, complete }) + reminder(plan)),
-    ],
-    isFailed: !complete,
+    dryRun: (plan) => report(context, plan),
+    preview: (plan) => preview(context, plan),
+    result: (result) => report(context, result),
   }
 }
 
-function placeLines(heading: string, places: readonly Named<Outcome & Partial<Finding>>[]): string[] {
-  const hasUndelivered = places.some(({ undelivered = [] }) => undelivered.length > 0)
+function preview(context: Context, plan: Result): Preview | undefined {
+  if (isMistyped(plan)) return undefined
+  const document = toDocument(context, plan)
+  const lines = [...placeLines('FOUND', document), ...notCheckedLines(document)]
+  if (hasUndelivered(plan) && context.options.undelivered !== true)
+    return {
+      lines,
+      refusal:
+        'Nothing was done, because some events are not delivered, or may not be. Deliver them first, or use --undelivered to go ahead and erase those that are found',
+    }
+  if (hasUndelivered(plan))
+    lines.push('What is erased before its delivery will never arrive. An ordered consumer will see a gap.')
+  const what = `the type ${document.aggregateType} and the ID ${document.aggregateId}`
+  return { lines, question: `Erase the events of ${document.outbox} with ${what} for good` }
+}
+
+function report(context: Context, result: Result): Report {
+  const document = toDocument(context, result)
+  const rows = result.copies.map(({ place, holds, expires }) => [place, holds, expires])
+  return {
+    json: document,
+    lines: [
+      ...placeLines(document.dryRun ? 'FOUND' : 'ERASED', document),
+      ...notCheckedLines(document),
+      ...otherConsumerLines(document),
+      '',
+      ...textTable(['NOT ERASED', 'MAY HOLD', 'EXPIRES'], rows),
+      '',
+      printable(summary(document) + reminder(result.gaps)),
+    ],
+    isFailed: !isComplete(result),
+  }
+}
+
+function placeLines(heading: string, { places }: EraseDocument): string[] {
+  const hasColumn = places.some(({ undelivered = [] }) => undelivered.length > 0)
   const rows = places.map(({ place, events, undelivered = [] }) => [
     place,
     String(events),
     undelivered.join(', '),
   ])
   return [
-    ...textTable(['PLACE', heading, hasUndelivered ? 'NOT DELIVERED' : ''], rows),
+    ...textTable(['PLACE', heading, hasColumn ? 'NOT DELIVERED' : ''], rows),
     ...places.flatMap(({ place, gaps }) => gaps.map((gap) => printable(`not reached  ${place}: ${gap}`))),
   ]
 }
 
-function notCheckedLines({ notChecked }: ErasePlan): string[] {
+function notCheckedLines({ notChecked }: EraseDocument): string[] {
   return notChecked.map(({ place, why }) => printable(`not checked  ${place}: ${why}`))
 }
 
-function otherConsumerLines({ otherConsumers }: ErasePlan): string[] {
+function otherConsumerLines({ otherConsumers = [] }: EraseDocument): string[] {
   if (otherConsumers.length === 0) return []
   const rows = otherConsumers.map((one) => [
     one.stack === null ? one.name : `${one.name} in ${one.stack}`,
@@ -90,23 +83,20 @@ function otherConsumerLines({ otherConsumers }: ErasePlan): string[] {
   ]
 }
 
-/** Without it, the last line would suggest that nothing is left to do. */
-function reminder({ consumersToCheck, otherConsumers }: ErasePlan): string {
-  const notEmpty = otherConsumers.filter(
-    ({ waiting, dead, undelivered, error }) => waiting || dead || undelivered || error,
-  )
-  const names = [...new Set([...consumersToCheck, ...notEmpty.map(({ name }) => name)])]
+/** Without this sentence, the last line would suggest that nothing is left to do. */
+function reminder(gaps: readonly Gap[]): string {
+  const toCheck = gaps.flatMap((gap) => (gap.kind === 'notChecked' ? (gap.consumerToCheck ?? []) : []))
+  const notEmpty = gaps
+    .flatMap((gap) => (gap.kind === 'notSearched' ? gap.consumer : []))
+    .filter(({ waiting, dead, undelivered, error }) => waiting || dead || undelivered || error)
+  const names = [...new Set([...toCheck, ...notEmpty.map(({ name }) => name)])]
   return names.length === 0
     ? ''
     : ` If ${listFirst(names)} ever received this outbox's events, also follow docs/personal-data.md#with-an-unlisted-source`
 }
 
-function summary(
-  { aggregate, similar }: ErasePlan,
-  places: readonly Outcome[],
-  { dryRun, complete }: { readonly dryRun: boolean; readonly complete: boolean },
-): string {
-  const name = `${aggregate.aggregateType}/${aggregate.aggregateId}`
+function summary({ aggregateType, aggregateId, similar, places, dryRun, complete }: EraseDocument): string {
+  const name = `${aggregateType}/${aggregateId}`
   const meant = similar.map(aggregateWord)
   const orDone = places.every(({ gaps }) => gaps.length === 0) ? ' If not, you are done.' : ''
   if (meant.length > 0)

@@ -1,17 +1,35 @@
-// Finds the aggregate that a name without events may mean. The command only names it, and never erases it.
+// Finds the aggregate that a name without events may mean. The command never erases such an aggregate.
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { type AggregateName, isUuid, tidy, uuidArgument } from '../arguments.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { eventsInTable } from '../shared/events/find-events.js'
+import type { Context } from './erasure.js'
 
 const CONCURRENT_QUERIES = 10
 /** What a stored ID may end with, although the ID that someone read or pasted does not. */
 const LOST_ENDINGS: readonly string[] = [' ', '\u00a0', '\r', '\n']
 
+export interface SeenNames {
+  /** Aggregates that have events in a place, and may have a similar name. */
+  readonly otherNames: readonly AggregateName[]
+}
+
+/** Looks among the names that the places have seen, and in the table. @throws the SDK's error */
+export async function findSimilarNames(
+  { clients, outbox }: Context,
+  given: AggregateName,
+  seen: readonly AggregateName[],
+): Promise<AggregateName[]> {
+  const similar = new SimilarNames(given)
+  for (const name of seen) similar.note(name)
+  await similar.searchTable(clients, outbox)
+  return similar.found
+}
+
 /**
- * Collects names that differ only by what is around them, the escapes that the commands print, the place of the slash,
+ * Collects names that differ only by spaces or quotes, the escapes that the commands print, the place of the slash,
  * or the case of the type or of a UUID.
  */
 export class SimilarNames {

@@ -3,6 +3,7 @@ import type { AggregateName } from '../arguments.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { takesOnlySources } from '../shared/deployment/sources.js'
 import { listFirst } from '../text.js'
+import type { Gap } from './finding.js'
 
 interface Wanted {
   readonly aggregate: AggregateName
@@ -17,8 +18,10 @@ interface Wanted {
 interface Verdict {
   /** Known to be events of this outbox's aggregate. */
   readonly ours: readonly Letter[]
-  /** Names the letters that may be, and says what to do. */
+  /** Names the letters that may be ours, and says what to do. A doubt fails the command. */
   readonly doubts: readonly string[]
+  /** Names the letters that cannot be ruled out, although nothing points to this outbox. */
+  readonly unchecked?: readonly Gap[]
 }
 
 /** Decides which of a consumer's dead letters are the aggregate's. */

@@ -1,6 +1,11 @@
 import { expect, it } from 'vitest'
-import { lettersPlace } from '../../../commands/erase/letters-place.js'
-import { Notes } from '../../../commands/erase/notes.js'
+import { listNotReached } from '../../../commands/erase/finding.js'
+import {
+  eraseLetters,
+  judgeBySource,
+  LetterSources,
+  searchLetters,
+} from '../../../commands/erase/letters-place.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
 
@@ -19,15 +24,20 @@ function setUp(owners: readonly string[]) {
       aggregate,
       options: { undelivered: true } as const,
       clock,
-      notes: new Notes(aggregate),
+      published: new Map(),
     }
-    const place = lettersPlace(
-      erasure,
-      { undeliveredArns: [], unsourced: [{ source: ['shop'] }] },
-      source.consumer,
-    )
-    await place.find()
-    return place.erase(UNATTENDED)
+    const target = {
+      name: 'Mail',
+      consumer: source.consumer,
+      patterns: [],
+      undeliveredArns: [],
+      unsourced: [{ source: ['shop'] }],
+      subscription: async () => undefined,
+    }
+    const read = new LetterSources(erasure).createReader()
+    const found = await searchLetters(erasure, target, read, judgeBySource(erasure, target))
+    const erased = await eraseLetters(erasure, found, new Set(), UNATTENDED)
+    return { events: erased.events, gaps: listNotReached(erased) }
   }
   return { ...setup, erase }
 }

@@ -3,8 +3,8 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { FakeClock, START } from '../../../../test/support/fake-clock.js'
-import { Notes } from '../../../commands/erase/notes.js'
-import { tablePlace } from '../../../commands/erase/outbox-places.js'
+import { listNotReached } from '../../../commands/erase/finding.js'
+import { eraseRows, searchTable } from '../../../commands/erase/outbox-places.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 
@@ -16,7 +16,7 @@ const row = (sk: string, obStatus: string, owner: string) => ({
   obDue: newFence(START),
 })
 
-function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } = {}) {
+async function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } = {}) {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(() => clients.close())
   const rows = new Map(first.map((one) => [one.sk, one]))
@@ -24,7 +24,7 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
   stub.on(QueryCommand).callsFake(() => ({ Items: [...rows.values()] }))
   stub.on(DeleteCommand).callsFake(({ Key }) => void rows.delete(Key.sk))
   const aggregate = { aggregateType: 'Order', aggregateId: '1' }
-  const place = tablePlace({
+  const context = {
     clients,
     outbox: {
       name: 'outbox',
@@ -33,36 +33,37 @@ function setUp(first: ReturnType<typeof row>[], options: { undelivered?: true } 
       ttlAttribute: 'expiresAt',
       environment: { OUTBOX_SOURCE: 'shop' },
     },
-    aggregate,
-    notes: new Notes(aggregate),
     options,
     clock: new FakeClock(),
-  })
-  return { place, rows }
+  }
+  const found = await searchTable(context, aggregate)
+  const erase = async () => {
+    const erased = await eraseRows(context, found, new Set(), UNATTENDED)
+    return { events: erased.events, gaps: listNotReached(erased) }
+  }
+  return { found, erase, rows }
 }
 
 it('leaves an undelivered row without --undelivered', async () => {
-  const { place, rows } = setUp([
+  const { found, erase, rows } = await setUp([
     row('a', 'PUBLISHED', 'A'),
     row('b', 'PENDING', 'R'),
     row('c', 'EDITED', 'R'),
   ])
-  expect((await place.find()).undelivered).toEqual(['1 retrying event', '1 unknown event'])
-  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: ['2 events left: run it again'] })
+  expect(found.undelivered).toEqual(['1 retrying event', '1 unknown event'])
+  expect(await erase()).toEqual({ events: 1, gaps: ['2 events left: run it again'] })
   expect([...rows.keys()]).toEqual(['b', 'c'])
 })
 
 it('leaves a row that was written after the user saw the plan, even with --undelivered', async () => {
-  const { place, rows } = setUp([row('a', 'PENDING', 'P')], { undelivered: true })
-  await place.find()
+  const { erase, rows } = await setUp([row('a', 'PENDING', 'P')], { undelivered: true })
   rows.set('new', row('new', 'PENDING', 'P'))
-  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: ['1 event left: run it again'] })
+  expect(await erase()).toEqual({ events: 1, gaps: ['1 event left: run it again'] })
   expect([...rows.keys()]).toEqual(['new'])
 })
 
 it('erases a row that was written under a former source', async () => {
   const former = { ...row('a', 'PUBLISHED', 'A'), obSource: 'former' }
-  const { place } = setUp([former])
-  await place.find()
-  expect(await place.erase(UNATTENDED)).toEqual({ events: 1, gaps: [] })
+  const { erase } = await setUp([former])
+  expect(await erase()).toEqual({ events: 1, gaps: [] })
 })

@@ -3,8 +3,9 @@ import { BatchGetCommand, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb
 import { expect, it } from 'vitest'
 import { effectKey, INBOX_ATTRIBUTE } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { START } from '../../../../test/support/fake-clock.js'
-import { Notes } from '../../../commands/erase/notes.js'
-import { queuePlace } from '../../../commands/erase/queue-place.js'
+import type { PublishedEvent } from '../../../commands/erase/erasure.js'
+import { listNotReached } from '../../../commands/erase/finding.js'
+import { checkQueue, type QueueFinding } from '../../../commands/erase/queue-place.js'
 import { UNATTENDED } from '../../../commands/operation.js'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import { setUpDeadLetters } from '../shared/consumers/set-up.js'
@@ -55,9 +56,9 @@ async function check({
   const outboxSkip = { ...aggregate, consumer: skippedFor, from: null, to: { version: 3, index: 0 } }
   if (readsRecords) table.on(QueryCommand).resolves({ Items: [{ outboxDrop }, { outboxSkip }] })
   else table.on(QueryCommand).rejects(new Error('denied'))
-  const notes = new Notes(aggregate)
+  const published = new Map<string, PublishedEvent>()
   const publish = (eventId: string, publishedAt: number) =>
-    notes.published.set(eventId, {
+    published.set(eventId, {
       eventId,
       type,
       detail: { metadata: { eventId, eventIndex: 0, eventCount: 1 }, data: { cents: 5, city: 'Oslo' } },
@@ -69,23 +70,34 @@ async function check({
   if (!isErased) publish('e1', START - age)
   if (hasRestarted) publish('e0', START - 20 * DAY)
   const letter = { eventId: 'e1', reason: null } as ShownLetter
-  if (isDead) notes.dead.set(source.consumer.queueUrl, [letter])
-  const erasure = { clients: source.clients, outbox, aggregate, options, clock, notes }
+  const erasure = { clients: source.clients, outbox, aggregate, options, clock, published }
   const patterns = [{ 'detail-type': ['Paid'], detail: { data: filter } }]
   const periods = [{ from: START - handlerAge, patterns, unprovenPatterns: [], handles: () => true }]
   const route = { name: 'Mail', queueArn: '', undeliveredArns: [], patterns }
-  const { find } = queuePlace(erasure, patterns, source.consumer, UNATTENDED, async () =>
+  const subscription = async () =>
     handlerAge === 0
       ? undefined
-      : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0, functionDeployments: [] },
-  )
-  return { ...(await find()), find, notes, waited: clock.now() - START }
+      : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0, functionDeployments: [] }
+  const look = async (letters: ShownLetter[], earlier?: QueueFinding) => {
+    const queue = { consumer: source.consumer, patterns, subscription, letters, lettersReadAt: clock.now() }
+    return checkQueue(erasure, queue, UNATTENDED, earlier)
+  }
+  const found = await look(isDead ? [letter] : [])
+  return {
+    ...found,
+    gaps: listNotReached(found),
+    notChecked: found.gaps.flatMap((gap) =>
+      gap.kind === 'notChecked' ? { place: gap.place, why: gap.why } : [],
+    ),
+    waited: clock.now() - START,
+    checkAgain: (letters: ShownLetter[]) => look(letters, found),
+  }
 }
 
 async function isAwaited(facts: Parameters<typeof check>[0]): Promise<boolean> {
-  const { gaps, undelivered, notes } = await check(facts)
-  for (const lines of [gaps, undelivered]) expect(lines).toHaveLength(notes.awaited.size)
-  return notes.awaited.has('e1')
+  const { gaps, undelivered, kept } = await check(facts)
+  for (const lines of [gaps, undelivered]) expect(lines).toHaveLength(kept.length)
+  return kept.includes('e1')
 }
 
 const GO_AHEAD = { options: { undelivered: true } }
@@ -137,10 +149,10 @@ it('says until when it waits for an event that the filter may have excluded', as
 })
 
 it('says that it cannot find held copies once the events are erased', async () => {
-  expect((await check({ isErased: true })).notes.notChecked).toEqual([
+  expect((await check({ isErased: true })).notChecked).toEqual([
     { place: 'queue of Mail', why: expect.stringContaining('held') },
   ])
-  expect((await check({ effect: 'COMPLETED' })).notes.notChecked).toEqual([])
+  expect((await check({ effect: 'COMPLETED' })).notChecked).toEqual([])
 })
 
 it.each([
@@ -148,10 +160,10 @@ it.each([
   ['previously ignored', { reached: 2 }],
   ['dropped', { droppedBy: 'Mail' }],
 ])('says that a replay may have put a %s event into a queue that has messages', async (_, facts) => {
-  expect((await check(facts)).notes.notChecked).toEqual([
+  expect((await check(facts)).notChecked).toEqual([
     { place: 'queue of Mail', why: expect.stringContaining('replayed') },
   ])
-  expect((await check({ ...facts, count: 0 })).notes.notChecked).toEqual([])
+  expect((await check({ ...facts, count: 0 })).notChecked).toEqual([])
 })
 
 it.each([
@@ -162,14 +174,14 @@ it.each([
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
 ])('needs --undelivered, and no more, for an event that %s', async (_, facts) => {
   expect(await check(facts)).toMatchObject({ undelivered: { length: 1 }, gaps: { length: 1 } })
-  const { gaps, notes } = await check({ ...facts, ...GO_AHEAD })
-  expect([...gaps, ...notes.awaited]).toEqual([])
-  expect(notes.notChecked).toMatchObject([{ place: 'queue of Mail' }])
+  const { gaps, kept, notChecked } = await check({ ...facts, ...GO_AHEAD })
+  expect([...gaps, ...kept]).toEqual([])
+  expect(notChecked).toMatchObject([{ place: 'queue of Mail' }])
 })
 
 it('says that a passed event may still arrive, also while the count is 0', async () => {
-  const { gaps, notes } = await check({ reached: 3, countedAfter: 60_000 })
-  expect([gaps, notes.notChecked]).toMatchObject([[], [{ place: 'queue of Mail' }]])
+  const { gaps, notChecked } = await check({ reached: 3, countedAfter: 60_000 })
+  expect([gaps, notChecked]).toMatchObject([[], [{ place: 'queue of Mail' }]])
 })
 
 it.each([
@@ -177,8 +189,8 @@ it.each([
   ['it is at the position', { reached: 2 }],
   ['the position has passed it, and the count lags', { reached: 3, countedAfter: 60_000 }],
 ])('waits for a dead letter that was redriven after the plan, although %s', async (_, facts) => {
-  const { find, notes } = await check({ ...GO_AHEAD, ...facts, isDead: true })
-  notes.dead.clear()
-  expect((await find()).gaps).toHaveLength(1)
-  expect([...notes.awaited]).toEqual(['e1'])
+  const { checkAgain } = await check({ ...GO_AHEAD, ...facts, isDead: true })
+  const found = await checkAgain([])
+  expect(listNotReached(found)).toHaveLength(1)
+  expect(found.kept).toEqual(['e1'])
 })

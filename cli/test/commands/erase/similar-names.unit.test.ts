@@ -2,7 +2,8 @@ import { QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { START } from '../../../../test/support/fake-clock.js'
-import { ERASE_PRINTER } from '../../../commands/erase/report.js'
+import { emptyFinding, notReached } from '../../../commands/erase/finding.js'
+import { createPrinter } from '../../../commands/erase/report.js'
 import { SimilarNames } from '../../../commands/erase/similar-names.js'
 import { printable } from '../../../commands/text.js'
 import { setUpDeadLetters } from '../shared/consumers/set-up.js'
@@ -31,16 +32,11 @@ it.each([
   [[], true],
   [['cannot read the queue'], false],
 ])('says that a name is done only if the similar one is the only doubt: %j', (gaps, isDone) => {
-  const { lines, isFailed } = ERASE_PRINTER.dryRun({
-    outbox: 'shop',
-    aggregate: customer('7'),
-    found: [{ place: 'table', events: 0, undelivered: [], gaps }],
-    copies: [],
-    notChecked: [],
-    otherConsumers: [],
-    consumersToCheck: new Set<string>(),
-    similar: [customer('7 ')],
-    undelivered: 'none',
-  })
+  const { source, outbox, clock } = setUpDeadLetters([])
+  const aggregate = customer('7')
+  const found = [{ ...emptyFinding(aggregate, 'table'), gaps: gaps.map(notReached) }]
+  const plan = { aggregate, found, gaps: [], copies: [], similar: [customer('7 ')] }
+  const printer = createPrinter({ clients: source.clients, outbox, options: { dryRun: true }, clock })
+  const { lines, isFailed } = printer.dryRun(plan)
   expect([isFailed, lines.at(-1)?.includes('If not, you are done')]).toEqual([true, isDone])
 })

@@ -9,9 +9,9 @@ import { expect, it, onTestFinished } from 'vitest'
 import { ENVIRONMENT } from '../../../../../lib/environment.js'
 import { leftBehind } from '../../../../commands/doctor/checks/left-behind.js'
 import type { DoctorContext } from '../../../../commands/doctor/context.js'
-import { formerPlaces } from '../../../../commands/erase/former-places.js'
-import { Notes } from '../../../../commands/erase/notes.js'
-import type { Erasure } from '../../../../commands/erase/place.js'
+import type { Context } from '../../../../commands/erase/erasure.js'
+import { listNotReached } from '../../../../commands/erase/finding.js'
+import { inspectFormerPlaces } from '../../../../commands/erase/former-places.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
@@ -58,14 +58,20 @@ async function look({ days = 0, rows = [], reader, mayNot }: Options) {
 
   const environment = { [ENVIRONMENT.retentionSeconds]: String(7 * 86_400) }
   const outbox = { tableName: 'own', stack: 'Shop', sweeperFunctionName: 'sweeper', environment }
-  const notes = new Notes({ aggregateType: 'Order', aggregateId: '42' })
   const clock = { now: () => LEFT_AT + days * DAY }
   const deployment = createDeployment(clients, outbox as unknown as OutboxResources)
-  const context = { ...deployment, options: {}, clock, notes, consumers: async () => ({}) }
+  const context = { ...deployment, options: {}, clock, consumers: async () => ({}) }
   const [finding] = [await leftBehind.run(context as unknown as DoctorContext)].flat()
   const none = { routes: [], consumers: [] }
-  const [place] = await formerPlaces(context as unknown as Erasure, deployment, none, none)
-  return { ...finding, gaps: (await place?.find())?.gaps, notChecked: notes.notChecked.length }
+  const { places, gaps: unread } = await inspectFormerPlaces(
+    context as unknown as Context,
+    deployment,
+    none,
+    none,
+  )
+  const gaps = [...unread, ...places.flatMap((place) => place.gaps)]
+  const notChecked = gaps.filter(({ kind }) => kind === 'notChecked').length
+  return { ...finding, gaps: listNotReached({ gaps }), notChecked }
 }
 
 const filtering = (Pattern: string) => ({ FilterCriteria: { Filters: [{ Pattern }] } })
