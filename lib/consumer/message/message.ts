@@ -15,6 +15,8 @@ export interface Message {
   /** What the writer's schema changes in the data if it runs again. */
   readonly secondRun?: FieldHashes
   readonly isReplay: boolean
+  /** Whether the event came without metadata, so that `metadata` was made from its envelope. */
+  readonly isPlain?: boolean
   /** EventBridge's `source`. A message without an envelope has none. */
   readonly source?: string
 }
@@ -178,6 +180,7 @@ function readWithoutMetadata(envelope: Members, definition: ConsumedDefinition):
     }),
     data,
     isReplay: isMarkedAsReplay(envelope),
+    isPlain: true,
     source: readSource(envelope),
   }
 }
