@@ -246,7 +246,7 @@ export interface BusOriginProps {
    * The bus that the outbox publishes to. It must be in the consumer's account and Region, which synth checks if they
    * are known. A rule always belongs to its bus's account, and reaching a queue in another account needs a role and a
    * policy on both sides. If the bus is elsewhere, have its account forward the events to a bus of yours, and pass that
-   * bus.
+   * bus. EventBridge forwards an event only once, so it cannot come through a third bus.
    *
    * For a bus in another stack or app, use `EventBus.fromEventBusName(this, 'Bus', 'orders')`. Only the name then links
    * the stacks. A bus from another stack of this app is also referenced by name, so no export is created.

@@ -190,8 +190,9 @@ export function validateOrigin(
           resource: eventBus,
           whose: 'the consumer',
           fix: (here) =>
-            'A rule must be in the same account and Region as its bus. Add a rule there that ' +
-            `forwards the events to a bus in ${here}, and pass that bus.`,
+            'A rule must be in the same account and Region as its bus. Add a rule that ' +
+            `forwards the events to a bus in ${here}, and pass that bus. EventBridge forwards an event only once, ` +
+            'so put that rule on the bus that the events are first sent to.',
         })),
   ]
 }

@@ -112,6 +112,13 @@ export class EventRouter {
         `The event has already passed through event bus ${bus.name}`,
       )
     }
+    // The limit also holds within one account. https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-bus-to-bus.html
+    if (event.path.length > 1) {
+      throw new DeliveryError(
+        'THIRD_ACCOUNT_HOP_DETECTED',
+        `EventBridge forwards an event only once. Forward it from event bus ${event.path[0]} directly to ${bus.name}`,
+      )
+    }
     this.route({ ...event, path: [...event.path, bus.name] }, bus)
   }
 }

@@ -250,7 +250,7 @@ describe('a consumer that is given `eventBus`', () => {
     ],
   ])('rejects a bus in another %s', (_, account, region, difference, here) => {
     expect(messageOf(() => consume(account, region))).toBe(
-      `OutboxConsumer at 'Shipping/Consumer' cannot be built:\n- Expected \`eventBus\` to be ${difference}. A rule must be in the same account and Region as its bus. Add a rule there that forwards the events to a bus in ${here}, and pass that bus.`,
+      `OutboxConsumer at 'Shipping/Consumer' cannot be built:\n- Expected \`eventBus\` to be ${difference}. A rule must be in the same account and Region as its bus. Add a rule that forwards the events to a bus in ${here}, and pass that bus. EventBridge forwards an event only once, so put that rule on the bus that the events are first sent to.`,
     )
   })
 

@@ -83,6 +83,7 @@ type DeliveryErrorCode =
   | 'INVALID_PARAMETER'
   | 'NO_PERMISSIONS'
   | 'NO_RESOURCE'
+  | 'THIRD_ACCOUNT_HOP_DETECTED'
   | 'THROTTLING'
   | 'TIMEOUT'
   | 'UNKNOWN'

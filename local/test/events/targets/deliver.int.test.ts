@@ -126,7 +126,7 @@ describe('a function target', () => {
 
 describe('an event bus target', () => {
   const arn = (name: string): string => `arn:aws:events:us-east-1:000000000000:event-bus/${name}`
-  const role = serviceRole('events.amazonaws.com', ['events:PutEvents'])
+  const role = serviceRole('events.amazonaws.com', ['events:PutEvents', 'sqs:SendMessage'])
 
   it('receives the event unchanged, and applies its rules to it', async () => {
     const { cloud, client, rule, put } = await setUp({ ...queues('Q'), Role: role })
@@ -139,6 +139,19 @@ describe('an event bus target', () => {
       ['default', id],
       ['audit', id],
     ])
+  })
+
+  it('receives no event that another rule has already forwarded', async () => {
+    const { cloud, client, rule, put } = await setUp({ ...queues('Dead'), Role: role })
+    const RoleArn = cloud.attribute('Role', 'Arn')
+    const DeadLetterConfig = { Arn: cloud.attribute('Dead', 'Arn') }
+    for (const Name of ['company', 'depot']) await client.send(new CreateEventBusCommand({ Name }))
+    await rule('first', FROM_SHOP, [{ Arn: arn('company'), RoleArn }])
+    await rule('second', FROM_SHOP, [{ Arn: arn('depot'), RoleArn, DeadLetterConfig }], 'company')
+    await put()
+    await cloud.clock.quiet()
+    expect(cloud.events().map(({ busName }) => busName)).toEqual(['default', 'company'])
+    expect(JSON.stringify(await receiveMessages(cloud, 'Dead'))).toContain('THIRD_ACCOUNT_HOP_DETECTED')
   })
 
   it('receives nothing without a role, and never the same event twice', async () => {
