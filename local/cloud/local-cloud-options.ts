@@ -14,9 +14,9 @@ export interface LocalCloudOptions {
    * and needs no assembly. @default - all
    */
   readonly stacks?: readonly string[]
-  /** The Region of all resources. @default - the Region that the stacks specify, else `us-east-1` */
+  /** The Region of all resources. @default - the Region that the main stacks specify, else `us-east-1` */
   readonly region?: string
-  /** The account of all resources. @default - the account that the stacks specify, else `000000000000` */
+  /** The account of all resources. @default - the account that the main stacks specify, else `000000000000` */
   readonly accountId?: string
   /**
    * The URL of a running DynamoDB, such as Amazon's DynamoDB Local. Tables without an explicit name get a unique one,

@@ -93,15 +93,17 @@ export interface RunLocation {
 }
 
 /**
- * Picks one account and one Region for all stacks. Unless the user chose them, the first stack that specifies one wins.
+ * Picks one account and one Region for all stacks. Unless the user chose them, the first stack that specifies one wins,
+ * but small environments come last.
  */
 export function runLocation(
   stacks: readonly StackArtifact[],
   chosen: Partial<RunLocation>,
   spies: Pick<SpyLog, 'warn'>,
 ): RunLocation {
-  const accounts = [...new Set(stacks.flatMap(({ accountId }) => accountId ?? []))]
-  const regions = [...new Set(stacks.flatMap(({ region }) => region ?? []))]
+  const ranked = sortSmallEnvironmentsLast(stacks.filter(({ accountId, region }) => accountId ?? region))
+  const accounts = [...new Set(ranked.flatMap(({ accountId }) => accountId ?? []))]
+  const regions = [...new Set(ranked.flatMap(({ region }) => region ?? []))]
   const region = chosen.region ?? regions[0] ?? DEFAULT_REGION
   const accountId = chosen.accountId ?? accounts[0] ?? DEFAULT_ACCOUNT
   if (accounts.some((other) => other !== accountId) || regions.some((other) => other !== region)) {
@@ -111,4 +113,18 @@ export function runLocation(
     )
   }
   return { region, accountId }
+}
+
+/**
+ * An environment is small if it has at most half as many resources as the largest, such as `us-east-1` with only
+ * CloudFront's certificate. Stages of a similar size keep their order, so one more alarm does not change the choice.
+ */
+function sortSmallEnvironmentsLast(stacks: readonly StackArtifact[]): StackArtifact[] {
+  const countResources = ({ accountId, region }: StackArtifact): number =>
+    stacks
+      .filter((other) => other.accountId === accountId && other.region === region)
+      .flatMap(({ template }) => Object.keys(template.Resources ?? {})).length
+  const largest = Math.max(...stacks.map(countResources))
+  const small = stacks.filter((stack) => countResources(stack) <= largest / 2)
+  return [...stacks.filter((stack) => !small.includes(stack)), ...small]
 }
