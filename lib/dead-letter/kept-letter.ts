@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto'
 import type { Message } from '@aws-sdk/client-sqs'
 import { KEPT_PREFIX } from '../store/layout.js'
+import { isUuid } from '../util/guards.js'
 import { isPlainObject, parseJson } from '../util/json.js'
 import { eventIn } from './letter-event.js'
 
@@ -74,11 +75,9 @@ interface KeyTags {
   readonly group: string
 }
 
-const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
-
 /** A UUID stays readable. Other text is hashed, because it can be long or personal. A collision only costs a download. */
 export function tagOf(text: string): string {
-  return UUID.test(text) ? text : createHash('sha256').update(text).digest('hex').slice(0, 16)
+  return isUuid(text) ? text : createHash('sha256').update(text).digest('hex').slice(0, 16)
 }
 
 /**

@@ -7,3 +7,10 @@ export function isObject(value: unknown): value is object {
 export function isBetween(value: unknown, minimum: number, maximum: number): boolean {
   return Number.isSafeInteger(value) && Number(value) >= minimum && Number(value) <= maximum
 }
+
+const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
+
+/** True for a lower-case UUID of any version. */
+export function isUuid(value: unknown): boolean {
+  return typeof value === 'string' && UUID.test(value)
+}

@@ -52,6 +52,7 @@ function detailProblem(text: string, type: string, eventId: string): string | un
   if (detail === undefined) return `is not valid JSON at ${positionAfter(validJsonStart(text))}`
   try {
     const { metadata } = readMessage({ 'detail-type': type, detail })
+    if (metadata.eventType !== type) return `must have the \`metadata.eventType\` ${type}`
     return metadata.eventId === eventId ? undefined : `must have the \`metadata.eventId\` ${eventId}`
   } catch (error) {
     if (!isOutboxError(error)) throw error

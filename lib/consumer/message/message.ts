@@ -1,6 +1,7 @@
 import { OutboxError } from '../../errors.js'
 import type { ConsumedDefinition } from '../../event/define-event.js'
 import { FLAT_FIELD, metadataIn, standardDetail } from '../../event/detail.js'
+import { hasCopiedMetadata, isFromEventBridge } from '../../event/envelope.js'
 import type { FieldHashes } from '../../event/second-run.js'
 import { aggregateIdAt } from '../../event/unreadable-event.js'
 import { REPLAY_MARK } from '../../store/layout.js'
@@ -59,6 +60,7 @@ export interface Metadata {
 }
 
 type Members = Readonly<Record<string, unknown>>
+type DefinitionOf = (type: string) => ConsumedDefinition | undefined
 
 /** The event ID has a length limit because it becomes part of the inbox's key. */
 const ID_MAX_CHARACTERS = 512
@@ -103,11 +105,9 @@ const RULES: Readonly<
  *
  * @param definitionOf finds a type's definition, which may allow events without metadata
  * @throws OutboxError INVALID_EVENT naming the invalid member
+ * @throws OutboxError UNKNOWN_EVENT if the event has neither metadata of its own nor a definition
  */
-export function readMessage(
-  body: unknown,
-  definitionOf?: (type: string) => ConsumedDefinition | undefined,
-): Message {
+export function readMessage(body: unknown, definitionOf?: DefinitionOf): Message {
   const outer = typeof body === 'string' ? parsed(body) : body
   if (Array.isArray(outer))
     throw invalid(
@@ -121,9 +121,8 @@ export function readMessage(
       "an outbox event, got an SNS notification: turn on raw message delivery in the topic's subscription",
     )
   const isEnvelope = 'detail' in outer && 'detail-type' in outer
-  const definition = isEnvelope ? definitionOf?.(String(outer['detail-type'])) : undefined
-  if (definition !== undefined && isWithoutMetadata(outer, definition))
-    return readWithoutMetadata(outer, definition)
+  const plain = isEnvelope ? findPlainDefinition(outer, definitionOf) : undefined
+  if (plain !== undefined) return readWithoutMetadata(outer, plain)
   const detail = standardDetail(isEnvelope ? outer['detail'] : outer)
   const path = isEnvelope ? 'detail' : 'body'
   if (!isMembers(detail) || !isMembers(detail['metadata']) || !('data' in detail))
@@ -142,12 +141,19 @@ export function readMessage(
   }
 }
 
-/** An older service may copy a flat `detail` into an event of its own. That metadata is about another event. */
-function isWithoutMetadata(
-  { detail }: Members,
-  { type, shape, aggregateIdPath }: ConsumedDefinition,
-): boolean {
-  return (shape ?? aggregateIdPath) !== undefined && metadataIn(detail)['eventType'] !== type
+/** The definition of an event that has no metadata of its own. Undefined if the event must be read by its metadata. */
+function findPlainDefinition(envelope: Members, definitionOf?: DefinitionOf): ConsumedDefinition | undefined {
+  const eventType = String(envelope['detail-type'])
+  if (metadataIn(envelope['detail'])['eventType'] === eventType) return undefined
+  const definition = definitionOf?.(eventType)
+  if (definition === undefined && isFromEventBridge(envelope))
+    throw new OutboxError(
+      'UNKNOWN_EVENT',
+      `No definition for event \`${eventType}\`, which has no outbox metadata of its own. Add one with \`aggregateIdPath\` to the consumer's \`events\`, or narrow the rule`,
+      { path: 'detail-type', eventType },
+    )
+  const expectsPlain = (definition?.shape ?? definition?.aggregateIdPath) !== undefined
+  return expectsPlain || hasCopiedMetadata(envelope) ? definition : undefined
 }
 
 /** Reads a bare event, or one that was sent with PutEvents. Its whole `detail` is the data. */

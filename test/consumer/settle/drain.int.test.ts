@@ -4,6 +4,7 @@ import {
   SendMessageCommand,
   SQSClient,
 } from '@aws-sdk/client-sqs'
+import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { PermanentError } from '../../../lib/index.js'
@@ -47,7 +48,7 @@ async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
     onTestFinished(stop)
     return stop
   }
-  return { ...setup, onError, refuse }
+  return { ...setup, table, onError, refuse }
 }
 
 describe('held events', () => {
@@ -59,6 +60,23 @@ describe('held events', () => {
     expect(setup.seenOrder).toEqual(['1 first', '2 next', '3 next', '4 next'])
     for (const one of early) expect(await setup.handler(one)).toEqual(done)
     expect(await setup.payments('o')).toBe(4)
+  })
+
+  it("are not run from a copy that an earlier release saved of another service's answer", async () => {
+    const setup = await setUp()
+    const { client, tableName: TableName } = setup.table
+    const original = eventBridgeEvent(payment('o', 2))
+    const answer = { ...original, 'detail-type': 'OrderPacked' }
+    await setup.handler(sqsEvent([original]))
+    const { Items = [] } = await client.send(new ScanCommand({ TableName }))
+    const Item = { ...Items.find((item) => 'obHeldBody' in item), obHeldBody: JSON.stringify(answer) }
+    await client.send(new PutCommand({ TableName, Item }))
+
+    expect(await setup.handler(message(1))).toEqual(done)
+    expect(await setup.handler(sqsEvent([answer]))).toEqual(done)
+    expect(setup.seenOrder).toEqual(['1 first'])
+    expect(await setup.handler(sqsEvent([original]))).toEqual(done)
+    expect(setup.seenOrder).toEqual(['1 first', '2 next'])
   })
 
   it('are handled in order within a transaction that has one version or several', async () => {

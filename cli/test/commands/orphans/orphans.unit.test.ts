@@ -180,6 +180,7 @@ it.each([
   ['is cut short', SAVED.slice(0, -1), 'is not valid JSON at line 16, column 1'],
   ['has incomplete metadata', '{"metadata":{"eventId":"e1"},"data":{}}', '`metadata.eventType`'],
   ['has a quoted number', JSON.stringify(detailOf('e1', { schemaVersion: '1' })), '`metadata.schemaVersion`'],
+  ['has another type', JSON.stringify(detailOf('e1', { eventType: 'Paid' })), '`metadata.eventType` Placed'],
   ['has no data', JSON.stringify({ ...detailOf('e1'), data: undefined }), 'with `metadata` and `data`'],
 ])('sends nothing and keeps the notice when the file %s', async (_, content, message) => {
   const { queue, sent } = setUp(noticeOf('e1'))

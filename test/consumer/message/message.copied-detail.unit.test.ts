@@ -1,0 +1,74 @@
+import { randomUUID } from 'node:crypto'
+import { describe, expect, it, vi } from 'vitest'
+import * as z from 'zod'
+import { defineConsumer, defineEvent } from '../../../lib/index.js'
+import { eventBridgeEvent, recordConsumer } from '../../../lib/testing/index.js'
+
+const ORDER = { version: 1, aggregateType: 'Order', schema: z.looseObject({}) }
+
+describe.each([
+  ['standard', {}],
+  ['flat', { shape: 'flat' }],
+] as const)("another service's event, beside our %s one", (_, shape) => {
+  const placed = defineEvent('Placed', { ...ORDER, ...shape })
+  const original = eventBridgeEvent(placed.create({ aggregateId: 'o-1', aggregateVersion: 1, data: {} }))
+  const plain = { ...original, id: randomUUID(), 'detail-type': 'Packed', detail: { parcel: 'p' } }
+  const copy = { ...plain, detail: { ...original.detail, parcel: 'p' } }
+  const settings = { events: [placed], effects: 'transaction' } as const
+
+  describe.each([
+    ['a copied', copy],
+    ['its own', plain],
+  ])('with %s detail, and without a definition', (_, foreign) => {
+    it('is retried as an unknown type, before and after our event', async () => {
+      const Placed = vi.fn()
+      const { deliver, retries, deadLetters } = recordConsumer(defineConsumer('Audit', settings), { Placed })
+      await expect(deliver(foreign)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
+      await deliver(original)
+      await expect(deliver(foreign)).rejects.toThrow(/`Packed`.*`aggregateIdPath`/)
+      expect([Placed.mock.calls.length, retries.length, deadLetters.length]).toEqual([1, 2, 0])
+    })
+
+    it("does not reach the handler '*', because it has no aggregate", async () => {
+      const audit = defineConsumer('Audit', { ...settings, allEvents: true })
+      const { deliver } = recordConsumer(audit, { Placed: vi.fn(), '*': vi.fn() })
+      await expect(deliver(foreign)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
+    })
+
+    it("is skipped with `onUnknown: 'ignore'`, and does not take our event's place", async () => {
+      const Placed = vi.fn()
+      const audit = defineConsumer('Audit', settings)
+      const { deliver, handler } = recordConsumer(audit, { Placed }, { onUnknown: 'ignore' })
+      await deliver(foreign)
+      await handler(foreign)
+      expect(Placed).not.toHaveBeenCalled()
+      await deliver(original)
+      expect(Placed).toHaveBeenCalledOnce()
+      await expect(handler('{')).rejects.toMatchObject({ code: 'INVALID_EVENT' })
+    })
+  })
+
+  it('needs `aggregateIdPath` in its definition, and is then handled under its own ID', async () => {
+    const Packed = vi.fn()
+    const deliverTo = (options: object) =>
+      recordConsumer(
+        defineConsumer('Audit', {
+          ...settings,
+          events: [placed, defineEvent('Packed', { ...ORDER, ...options })],
+        }),
+        { Placed: vi.fn(), Packed },
+      ).deliver(original, copy, copy)
+    await expect(deliverTo({})).rejects.toThrow('set `aggregateIdPath` in the definition of `Packed`')
+    await deliverTo({ aggregateIdPath: 'parcel' })
+    expect(Packed.mock.calls.map(([{ eventId }]) => eventId)).toEqual([copy.id])
+  })
+
+  it.each([
+    ['short', { 'detail-type': 'test', detail: original.detail }],
+    ['complete', { ...original, id: '1', 'detail-type': 'test' }],
+  ])("is not confused with a test's %s envelope, whose type is a placeholder", async (_, envelope) => {
+    const Placed = vi.fn()
+    await recordConsumer(defineConsumer('Audit', settings), { Placed }).handler(envelope)
+    expect(Placed).toHaveBeenCalledOnce()
+  })
+})
