@@ -1,12 +1,19 @@
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { ITopic } from 'aws-cdk-lib/aws-sns'
 import { defineConsumer } from 'serverless-outbox'
+import type { LocalCloud } from 'serverless-outbox/local'
 import { orderPlaced } from './idempotency.js'
 
 export const receipts = defineConsumer('Receipts', { events: [orderPlaced], effects: 'outside' })
 export const fulfilment = defineConsumer('Fulfilment', { events: [orderPlaced], effects: 'outside' })
 
 export declare const handler: IFunction
+export declare const handlers: { 'Object Created'(): Promise<void> }
+export declare const bucket: IBucket
+export declare const cloud: LocalCloud
+export declare function printReceipt(orderId: string): Promise<void>
+export declare function mailReceipt(orderId: string): Promise<void>
 export declare const topic: ITopic
 export declare const stateMachineArn: string
 /** The project does not depend on the client of Step Functions. */
