@@ -24,4 +24,6 @@ it('the tutorial leads from an empty folder to a consumed event', { timeout: 300
   const about = Math.round(Object.keys(Resources).length / 10) * 10
   const shown = /about (\d+) resources/.exec(readFileSync('docs/guide/01-start.md', 'utf8'))?.[1]
   expect(Number(shown), `The stack has ${Object.keys(Resources).length} resources`).toBe(about)
+  const alarms = Object.values<{ Type: string }>(Resources).filter(({ Type }) => Type.endsWith('::Alarm'))
+  expect(readFileSync('docs/guide/01-start.md', 'utf8')).toContain(`including ${alarms.length} alarms`)
 })

@@ -121,7 +121,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
       ? new TransactionalOutbox(shared, 'Outbox', {
           source: 'shop.baskets',
           eventBus,
-          monitoring: { topic: new Topic(shared, 'Alarms') },
+          monitoring: { topic: new Topic(shared, 'Alarms'), alarms: 'essential' },
         })
       : undefined
   outbox?.grantWrite(checkout)
