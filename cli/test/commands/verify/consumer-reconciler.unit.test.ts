@@ -93,6 +93,13 @@ it('counts a message that enters the queue during a round', async () => {
   expect(await reconcile([eventOf('a')], { queued: () => counts.pop() ?? 1 })).toMatchObject({ missing: [] })
 })
 
+it('counts a message that leaves the queue just after the inbox was read', async () => {
+  const counts = [1]
+  expect(
+    await reconcile([eventOf('a')], { queued: () => counts.pop() ?? 0, handledAfter: { a: 1 } }),
+  ).toMatchObject({ counts: { handled: 1, missing: 0 } })
+})
+
 it('finds a loss in a quiet moment of a busy queue', async () => {
   expect(
     await reconcile([eventOf('a')], { queued: (elapsed) => (elapsed === 7_000 ? 0 : 20) }),

@@ -62,6 +62,16 @@ it("finds only the consumers of the outbox's source", async () => {
   })
 })
 
+it("is incomplete if a call for the outbox's own stack fails, and only notes another stack", async () => {
+  const error = new Error('Rate exceeded')
+  const fail = () => Promise.reject(error)
+  const outbox = { ...outboxOf({ OUTBOX_SOURCE: 'shop' }), stack: 'Shop' }
+  const deployment = { ...createDeployment(sharedBus(), outbox), stack: fail, alarms: fail }
+  const { unread, unsearched } = await findConsumers(deployment, { consumerStack: 'Team' })
+  expect(unread).toEqual([{ name: 'stack Shop', error }])
+  expect(unsearched.map(({ place }) => place)).toEqual(['stack Team', "other apps' stacks"])
+})
+
 it('does not guess between two consumers with one name', async () => {
   await expect(namedConsumer(createDeployment(sharedBus(), outboxOf({})), 'Mail', {})).rejects.toThrow(
     'Several consumers are named Mail: choose one with --consumer-stack <name>',
