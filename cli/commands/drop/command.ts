@@ -59,13 +59,8 @@ async function runDrop(
   if (options.consumer !== undefined) {
     const { withLetters } = await import('../shared/consumers/with-letters.js')
     const { dropLetters, droppedPrinter } = await import('./drop-letters.js')
-    return withLetters(options.consumer, options, terminal, (source, deployment) =>
-      runChange(
-        dropLetters(source, deployment, eventIds, options),
-        droppedPrinter(options),
-        options,
-        terminal,
-      ),
+    return withLetters(options.consumer, options, terminal, (source, scope) =>
+      runChange(dropLetters(source, scope, eventIds, options), droppedPrinter(options), options, terminal),
     )
   }
   const { withOutbox } = await import('../shared/with-outbox.js')

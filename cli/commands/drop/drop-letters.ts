@@ -11,10 +11,10 @@ import {
   type RemovedLetters,
 } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
-import type { Deployment } from '../shared/deployment/deployment.js'
+import type { Scope } from '../shared/deployment/deployment.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
-import { LostEvents } from './lost-events.js'
+import { LostEvents, type LostSelection } from './lost-events.js'
 import { type NeededSkip, neededSkips, skipLines } from './needed-skips.js'
 import type { DropOptions } from './options.js'
 
@@ -23,24 +23,34 @@ interface Refusals {
   readonly refusals: readonly string[]
 }
 
-type ChosenDrops = ChosenLetters & Refusals
+interface ChosenDrops extends ChosenLetters, Refusals {
+  readonly isForeign: boolean
+  readonly isRecorded: boolean
+}
 
 interface DroppedLetters extends RemovedLetters, Refusals {
   readonly skips?: readonly NeededSkip[]
 }
 
+/** Another service's events have no rows here, so only their dead letters can be dropped. */
+const WITHOUT_ROWS: Pick<LostEvents, 'find'> = {
+  find: async (): Promise<LostSelection> => ({ lost: [], failed: [], refusals: [] }),
+}
+
 /**
  * Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked.
- * With `--aggregate`, an ID can also name a lost event.
+ * With `--aggregate`, an ID can also name a lost event. A stack without an outbox has no table for the records.
  */
 export function dropLetters(
   source: DeadLetters,
-  deployment: Deployment,
+  scope: Scope,
   ids: readonly string[],
   options: DropOptions,
 ): Operation<ChosenDrops, DroppedLetters> {
   const { clients, consumer, clock } = source
-  const lostEvents = new LostEvents(source, deployment, options)
+  const { outbox } = scope
+  const isForeign = consumer.foreignStack !== undefined
+  const lostEvents = outbox === undefined || isForeign ? WITHOUT_ROWS : new LostEvents(source, scope, options)
   const search = { ids, filters: options, withNeighbours: consumer.hasHold }
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
   const planOf = (seen: Survey, chosen: readonly Letter[]): Plan => ({
@@ -50,13 +60,12 @@ export function dropLetters(
     unseen: unseenMatches(seen, ids),
   })
   const record = async ({ shown }: ListedEvent, droppedBy: string): Promise<void> => {
+    if (outbox === undefined) return
     const { messageId, eventId, type: eventType, aggregateType, aggregateId, reason } = shown
     const event = { messageId, eventId, eventType, aggregateType, aggregateId, reason }
     const droppedAt = new Date(clock.now()).toISOString()
     await clients.documents.send(
-      new PutCommand(
-        putDropRecord(deployment.outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event }),
-      ),
+      new PutCommand(putDropRecord(outbox, { droppedAt, droppedBy, consumer: consumer.name, ...event })),
     )
   }
   return {
@@ -67,7 +76,16 @@ export function dropLetters(
       // An ID may belong to a letter that is out of sight, which a record alone would not remove.
       const hasSeenAll = plan.gaps.length + plan.unseen === 0
       const { lost, refusals } = await lostEvents.find(hasSeenAll ? missingIds(survey.letters, ids) : [])
-      return { consumer: consumer.name, ids, survey, plan: { ...plan, lost }, lookedAt, refusals }
+      return {
+        consumer: consumer.name,
+        ids,
+        survey,
+        plan: { ...plan, lost },
+        lookedAt,
+        refusals,
+        isForeign,
+        isRecorded: outbox !== undefined,
+      }
     },
     explain: ({ survey, plan }) =>
       plan.lost?.length ? { hints: [] } : explainLetters(consumer.name, survey, ids, options),
@@ -102,18 +120,22 @@ export function droppedPrinter(options: DropOptions): Printer<ChosenDrops, Dropp
   const printer = lettersPrinter('dropped', options)
   return {
     ...printer,
-    intro: ({ consumer, plan }) =>
-      plan.lost?.length
-        ? [
-            `Dropping a missing event only writes a record. If a copy is still queued, ${consumer} will run it.`,
-          ]
-        : [],
+    intro: introLines,
     dryRun: (chosen) => addRefusals(printer.dryRun(chosen), chosen),
     result: ({ skips = [], ...removed }, chosen) => {
       const { json, hints = [], ...report } = addRefusals(printer.result(removed, chosen), removed)
-      return { ...report, json: { ...json, skips }, hints: [...hints, ...skipLines(skips)] }
+      return { ...report, json: { ...json, skips }, hints: [...hints, ...skipLines(skips, chosen.isForeign)] }
     },
   }
+}
+
+function introLines({ plan, isForeign, isRecorded }: ChosenDrops): string[] {
+  if (plan.lost?.length) return ['Dropping a missing event only writes a record.']
+  if (!isForeign || plan.chosen.length === 0) return []
+  return [
+    ...(isRecorded ? [] : ["Warning: this drop leaves no record, because that needs an outbox's table."]),
+    "If another outbox sent these events, its `verify` will call them missing. To avoid that, drop them with that outbox's stack.",
+  ]
 }
 
 function addRefusals(report: Report, { refusals }: Refusals): Report {

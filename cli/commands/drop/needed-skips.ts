@@ -28,7 +28,7 @@ const CONCURRENT_AGGREGATES = 10
 
 /** It never throws. @param stillDead the letters that are left, which may include another copy of a dropped event */
 export async function neededSkips(
-  { clients, consumer: { name, inbox, hasHold } }: DeadLetters,
+  { clients, consumer: { name, inbox, hasHold, foreignStack } }: DeadLetters,
   dropped: readonly ListedEvent[],
   stillDead: readonly Letter[],
 ): Promise<NeededSkip[]> {
@@ -53,6 +53,7 @@ export async function neededSkips(
           when: from === undefined ? 'maybe' : eventOrder(from, first) === 'next' ? 'now' : 'later',
           command: outboxCommand(
             `skip ${shellWord(aggregate)} --consumer ${shellWord(name)} --to ${versionText(to)}`,
+            foreignStack === undefined ? undefined : {},
           ),
         })),
     )
@@ -81,10 +82,11 @@ const ADVICE: Readonly<Record<NeededSkip['when'], string>> = {
 }
 const MAX_LINES = 20
 
-export function skipLines(skips: readonly NeededSkip[]): string[] {
+export function skipLines(skips: readonly NeededSkip[], isForeign: boolean = false): string[] {
+  const where = isForeign ? " on the publisher's stack" : ''
   const lines = skips
     .slice(0, MAX_LINES)
-    .map(({ aggregate, when, command }) => printable(`${aggregate} ${ADVICE[when]} \`${command}\``))
+    .map(({ aggregate, when, command }) => printable(`${aggregate} ${ADVICE[when]} \`${command}\`${where}`))
   const more = skips.length - lines.length
   if (more > 0) lines.push(`${more} more need a skip. They are among the dropped events above.`)
   return skips.length === 0 ? [] : [...lines, 'If the version in --to does not exist yet, add --force.']

@@ -32,10 +32,10 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { lettersReport, rowsReport } = await import('./report.js')
     if (options.consumer !== undefined) {
-      const { withAnyLetters } = await import('../shared/consumers/with-letters.js')
+      const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { listLetters } = await import('./list-letters.js')
       return ended(
-        await withAnyLetters(options.consumer, options, terminal, (source) =>
+        await withLetters(options.consumer, options, terminal, (source) =>
           runQuery(listLetters(source, options), lettersReport, options, terminal),
         ),
       )

@@ -40,11 +40,11 @@ export function redriveCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     if (options.consumer !== undefined) {
-      const { withAnyLetters } = await import('../shared/consumers/with-letters.js')
+      const { withLetters } = await import('../shared/consumers/with-letters.js')
       const { redriveLetters } = await import('./redrive-letters.js')
       const { lettersPrinter } = await import('../shared/consumers/report.js')
       return ended(
-        await withAnyLetters(options.consumer, options, terminal, (source, outbox) =>
+        await withLetters(options.consumer, options, terminal, (source, { outbox }) =>
           runChange(
             redriveLetters(source, outbox, eventIds, options),
             lettersPrinter('redriven', options),

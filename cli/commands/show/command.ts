@@ -29,10 +29,10 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
       // Imported lazily, because loading the SDK's clients would slow down every other command.
       const { eventReport, letterReport } = await import('./report.js')
       if (options.consumer !== undefined) {
-        const { withAnyLetters } = await import('../shared/consumers/with-letters.js')
+        const { withLetters } = await import('../shared/consumers/with-letters.js')
         const { readLetter } = await import('./show-letter.js')
         return ended(
-          await withAnyLetters(options.consumer, options, terminal, (source) =>
+          await withLetters(options.consumer, options, terminal, (source) =>
             runQuery({ select: () => readLetter(source, eventId, options) }, letterReport, options, terminal),
           ),
         )

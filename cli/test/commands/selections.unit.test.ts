@@ -29,9 +29,6 @@ function setUp(): void {
   vi.spyOn(withLetters, 'withLetters').mockImplementation((_name, _options, _terminal, work) =>
     work(source, createDeployment(source.clients, outbox)),
   )
-  vi.spyOn(withLetters, 'withAnyLetters').mockImplementation((_name, _options, _terminal, work) =>
-    work(source, outbox),
-  )
   vi.spyOn(selectRows, 'selectRows').mockImplementation(async function* ({ type, aggregate, error }) {
     const { isOneOf, isOfAggregate } = selectRows
     if (isOneOf(row.type, type) && isOneOf(row.errorCode, error) && isOfAggregate(row, aggregate)) yield row

@@ -52,7 +52,7 @@ export class OnlyConsumers extends CliError {
   constructor(stack: string) {
     super(
       `Stack ${stack} has no outbox, only consumers, and this command needs the outbox's table. Name the stack with the TransactionalOutbox. ` +
-        'Here you can run `status` and `doctor`, and with --consumer <name> also `list`, `show`, `redrive`, `pause` and `resume`',
+        'Here you can run `status` and `doctor`, and with --consumer <name> also `list`, `show`, `redrive`, `drop`, `pause` and `resume`',
     )
     this.stackName = stack
   }

@@ -134,6 +134,17 @@ describe.each([
     expect(status).toContain(`consumer ${name} 1 waiting, 0 dead`)
     expect(await succeed('resume --yes')).toContain(`${name} is running`)
   })
+
+  it('can drop a dead letter, which is recorded if the stack has an outbox', async () => {
+    const id = await addDeadLetter(`${stack}/${name}`)
+    const drop = () => run(role, stack, `drop ${id} --consumer ${name} --aggregate Thing/1 --yes`)
+    const { code, text } = await drop()
+    expect(code, text).toBe(0)
+    expect(text).toContain('its `verify` will call them missing')
+    expect(text.includes('leaves no record')).toBe(stack === 'Depot')
+    expect((await run('Operator', 'Shop', 'drop --history')).out.includes(id)).toBe(stack === 'Shop')
+    expect(await drop()).toMatchObject({ code: 1, out: expect.stringContaining('not found among the dead') })
+  })
 })
 
 it.each([
@@ -153,7 +164,7 @@ it("sends a subscriber's team to the publisher's stack to recover", async () => 
   })
 })
 
-it.each(['verify', 'drop --consumer Books --all --yes', 'list', 'pause --yes', 'doctor --outbox Orders'])(
+it.each(['verify', 'drop --all --yes', 'list', 'pause --yes', 'doctor --outbox Orders'])(
   "says that `%s` needs the outbox's table",
   async (words) => {
     expect(await run('Team', 'Depot', words)).toMatchObject({
