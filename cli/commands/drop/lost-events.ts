@@ -14,8 +14,10 @@ import type { DeadLetters } from '../shared/consumers/dead-letters.js'
 import { heldIdsAt } from '../shared/consumers/held-events.js'
 import type { LostEvent } from '../shared/consumers/letter.js'
 import type { FailedDrop } from '../shared/consumers/report.js'
+import { isSameQueue } from '../shared/deployment/consumer-queue.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
-import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
+import { expectedDelivery, type Subscription } from '../shared/deployment/expected-delivery.js'
+import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
@@ -23,6 +25,7 @@ import { findArrival } from '../shared/outcomes/arrival.js'
 import { type InboxRecord, readInbox } from '../shared/outcomes/evidence.js'
 import { describeDrop, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
 import type { DropOptions } from './options.js'
+import { mayBeQueued, type UnhandledEvent } from './queued-events.js'
 
 export interface LostSelection {
   readonly lost: readonly LostEvent[]
@@ -91,14 +94,10 @@ export class LostEvents {
     const { source, eventType: type, occurredAt, publishedAt = occurredAt } = item.event
     const position = positionIn(metadataIn(detail))
     const event = { eventId, type, aggregateType, aggregateId, occurredAt }
-    await this.#assertSubscribed({ source, type, detail }, Date.parse(publishedAt))
-    await this.#assertLost({
-      ...event,
-      position,
-      detail,
-      status: 'published',
-      publishedAt: Date.parse(publishedAt),
-    })
+    const published = { ...event, position, publishedAt: Date.parse(publishedAt) }
+    const subscription = await this.#findSubscription({ source, type, detail }, published.publishedAt)
+    await this.#assertLost({ ...published, detail, status: 'published' })
+    await this.#assertNotQueued(published, subscription)
     const place = { aggregateVersion: position?.version ?? null, eventIndex: position?.index ?? null }
     return {
       shown: {
@@ -114,7 +113,7 @@ export class LostEvents {
     }
   }
 
-  async #assertSubscribed(event: MatchedEvent, publishedAt: number): Promise<void> {
+  async #findSubscription(event: MatchedEvent, publishedAt: number): Promise<Subscription> {
     const { consumer, clock } = this.#source
     const { subscriptions, unread } = await readSubscriptions(this.#deployment, {
       now: clock.now(),
@@ -124,8 +123,20 @@ export class LostEvents {
       consumerStack: this.#options.consumerStack,
     })
     if (unread[0] !== undefined) throw unread[0].error
-    if (subscriptions.every((one) => expectedDelivery(one, event, publishedAt).kind === 'unwanted'))
+    const subscription = subscriptions.find(({ queueArn }) => isSameQueue(queueArn, consumer.queueUrl))
+    if (subscription === undefined || expectedDelivery(subscription, event, publishedAt).kind === 'unwanted')
       throw new CliError(`${consumer.name} is not subscribed to it. Check --consumer`)
+    return subscription
+  }
+
+  async #assertNotQueued(event: UnhandledEvent, subscription: Subscription): Promise<void> {
+    const { consumer, clock } = this.#source
+    const onBus = await listBusSubscribers(this.#deployment)
+    const subscribers = onBus.filter(({ targetArn }) => targetArn === subscription.queueArn)
+    if (await mayBeQueued({ ...this.#deployment, clock }, { consumer, subscription, subscribers }, event))
+      throw new CliError(
+        `it may still be queued, and ${consumer.name} would then run it. Drop it once it is a dead letter, or is certainly lost: see docs/verify.md#drop-what-is-missing`,
+      )
   }
 
   async #assertLost(event: EventFacts & AggregateName): Promise<void> {
