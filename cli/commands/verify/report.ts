@@ -1,8 +1,9 @@
 import type { Printer, Report } from '../operation.js'
-import { plural, printable, textTable } from '../text.js'
+import { outboxCommand } from '../printed-command.js'
+import { plural, printable, shellWord, textTable } from '../text.js'
 import { dropCommand } from './consumer-result.js'
 import type { ReconciledConsumer } from './reconciler.js'
-import type { Resent } from './resend.js'
+import type { ResendPlan, Resent } from './resend.js'
 import type { ConsumerResult, Counts, ListedEvent, Verification } from './verification.js'
 import type { Findings } from './verify.js'
 
@@ -12,10 +13,9 @@ const MAX_EARLIER_LISTED = 5
 
 export function verifyReport({ verification, missed }: Pick<Findings, 'verification' | 'missed'>): Report {
   const { missing, errors } = verification
-  const next = missing > 0 ? ' Fix the cause, then run this command again with --resend.' : ''
   return {
     json: verification,
-    lines: [...findingLines(verification), `${conclusion(verification)}${next}`],
+    lines: [...findingLines(verification, resendLines(verification)), conclusion(verification)],
     hints: section(
       'If you have dealt with an event by hand, drop it before you resend. For example:',
       missed.flatMap(dropLines),
@@ -25,9 +25,11 @@ export function verifyReport({ verification, missed }: Pick<Findings, 'verificat
   }
 }
 
-export const RESEND_PRINTER: Printer<Findings, Resent[]> = {
-  intro: ({ verification, missed }) =>
-    missed.length === 0 ? [] : [...findingLines(verification), ...missed.flatMap(planLines), RECORDS_ONLY],
+export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
+  intro: ({ verification, missed, warnings }) =>
+    missed.length === 0
+      ? []
+      : [...findingLines(verification), ...missed.flatMap(planLines), ...warnings, RECORDS_ONLY],
   dryRun: (findings) => {
     const report = verifyReport(findings)
     const lines = findings.missed.length === 0 ? report.lines : ['Nothing was sent.']
@@ -41,15 +43,28 @@ export const RESEND_PRINTER: Printer<Findings, Resent[]> = {
     if (resent.length === 0) return { ...report, json }
     const isDone = resent.every(({ state, failed }) => state === 'done' && failed === 0)
     const next = isDone
-      ? 'Run this command again without --resend, to see that they are handled.'
-      : 'Run this command again to send the rest.'
+      ? ['Run this command again without --resend, to see that they are handled.', HOW_THE_ALARM_ENDS]
+      : ['Run this command again to send the rest.']
     const isFailed = !isDone || findings.verification.errors.length > 0
-    return { ...report, json, lines: [...resent.map(resentLine), next], isFailed }
+    return { ...report, json, lines: [...resent.map(resentLine), ...next], hints: [], isFailed }
   },
 }
 
-/** Each section ends with an empty line. */
-function findingLines(verification: Verification): string[] {
+const HOW_THE_ALARM_ENDS: string =
+  'If the `events-missing` alarm is on, it ends when a run of the check finds nothing missing. To start one now, see docs/nightly-check.md#start-a-run-by-hand'
+
+/** The command names its range, so that it finds the same events when someone pastes it from a log. */
+function resendLines({ since, until, consumers }: Verification): string[] {
+  const [first, other] = consumers.filter(({ missing }) => missing.length > 0)
+  if (first === undefined) return []
+  const consumer = other === undefined ? ` --consumer ${shellWord(first.name)}` : ''
+  return section('Fix the cause, then resend:', [
+    outboxCommand(`verify --resend${consumer} --since ${since} --until ${until}`),
+  ])
+}
+
+/** The loss and its repair come first. Each section ends with an empty line. */
+function findingLines(verification: Verification, repair: readonly string[] = []): string[] {
   const { since, until, events, stacks, consumers, foreignConsumers = [], unwanted, gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
@@ -62,12 +77,12 @@ function findingLines(verification: Verification): string[] {
     ],
     first === undefined ? [] : textTable(first, others),
     ...consumers.map(missingLines),
+    repair,
     section('Cannot tell:', [...consumers.flatMap(unknownLines), ...gaps]),
     section(
-      'Older than the subscription. Other code may have handled them. If not, send them:',
-      consumers.flatMap(gainedTypeLines),
+      "Older than the subscription, so not missing. Don't replay what other code has handled, such as your old handler before a move, because that repeats its effects. Otherwise start with a dry run:",
+      [...consumers.flatMap(gainedTypeLines), ...consumers.flatMap(newConsumerLines)],
     ),
-    consumers.flatMap(newConsumerLines),
     section(
       'Handled before `effects` changed. A plain replay or a redrive would run them again:',
       consumers.flatMap(formerLines),
@@ -142,8 +157,7 @@ function gainedTypeLines({ name, earlier }: ConsumerResult): string[] {
     .flatMap(({ type, events, first, last, examples, replay }) =>
       section(`${name}, ${plural(events, `${type} event`)} from ${timeText(first)} to ${timeText(last)}:`, [
         ...eventTable(examples.slice(0, MAX_EARLIER_LISTED)),
-        replay ??
-          'A replay of that time would send dead or unknown events too. Choose single events with --event.',
+        dryRunLine(replay),
       ]),
     )
 }
@@ -151,10 +165,15 @@ function gainedTypeLines({ name, earlier }: ConsumerResult): string[] {
 function newConsumerLines({ name, earlier }: ConsumerResult): string[] {
   return earlier
     .filter(({ type }) => type === null)
-    .map(
-      ({ events, replay }) =>
-        `${name} was added after ${plural(events, 'event')}.${replay === null ? '' : ` If no other code handled them, you can run \`${replay}\``}`,
+    .flatMap(({ events, replay }) =>
+      section(`${name} was added after ${plural(events, 'event')}.`, [dryRunLine(replay)]),
     )
+}
+
+function dryRunLine(replay: string | null): string {
+  return replay === null
+    ? 'A replay of that time would send dead or unknown events too. Choose single events with --event.'
+    : `${replay} --dry-run`
 }
 
 /** One example for each consumer. */

@@ -26,6 +26,7 @@ import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { describeFailure } from './checked-consumers.js'
 import { BATCH_SIZE } from './consumer-reconciler.js'
 import { ConsumerSnapshot } from './consumer-snapshot.js'
+import { warnOfDeadLetterReaders } from './dead-letter-readers.js'
 import type { VerifyContext } from './options.js'
 import type { ReconciledConsumer } from './reconciler.js'
 import { describeReason } from './unknown-reasons.js'
@@ -49,9 +50,20 @@ export interface Resent {
   readonly reason: string | null
 }
 
-export function resend(context: VerifyContext): Operation<Findings, Resent[]> {
+export interface ResendPlan extends Findings {
+  /** What the user must know before they confirm. */
+  readonly warnings: readonly string[]
+}
+
+export function resend(context: VerifyContext): Operation<ResendPlan, Resent[]> {
   return {
-    ...verify(context),
+    select: async (feedback) => {
+      const findings = await verify(context).select(feedback)
+      const warnings: string[] = []
+      for (const { consumer } of findings.missed)
+        warnings.push(...(await warnOfDeadLetterReaders(context, consumer)))
+      return { ...findings, warnings }
+    },
     apply: async ({ verification, missed }, feedback) => {
       const results: Resent[] = []
       for (const one of missed) results.push(await new Resend(context, one, feedback).run(verification))

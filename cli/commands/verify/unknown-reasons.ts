@@ -9,7 +9,7 @@ export const UNKNOWN_REASONS = {
   paused: { sentence: 'The consumer is paused', next: 'Resume the consumer, and verify again' },
   undelivered: {
     sentence: 'The events may be in the undelivered queue',
-    next: 'Fix the cause, and run `recover`',
+    next: 'Run `recover`. Unless the consumer is new, fix the cause first',
   },
   subscriberBehind: {
     sentence: 'The subscriber is stopped or behind',
@@ -51,7 +51,7 @@ export const UNKNOWN_REASONS = {
   },
   inboxChanged: {
     sentence: 'The consumer had another name, queue or inbox at that time',
-    next: 'Run `doctor`, which names a former inbox to recover',
+    next: 'After a restore from a backup, follow the runbook. Otherwise run `doctor`, which names a former inbox',
   },
   otherRegion: {
     sentence: "Another Region's inbox may have the events",

@@ -188,7 +188,7 @@ export function ownQueueWarnings(
   if (drain !== undefined)
     warnings.push({
       id: 'deadLetterReaders',
-      text: `'${drain.node.path}' reads the dead-letter queue at '${deadLetterQueue.node.path}'. The dead letters that it takes are gone: no alarm counts them, and \`outbox list\`, \`history\` and \`redrive\` cannot find them. Remove it, or acknowledge this warning if it should handle them; see docs/from-a-dual-write.md#your-failure-handling.`,
+      text: `'${drain.node.path}' reads the dead-letter queue at '${deadLetterQueue.node.path}'. The dead letters that it takes are gone: no alarm counts them, and \`outbox list\`, \`history\` and \`redrive\` cannot find them. \`outbox verify\` calls them missing, and \`--resend\` runs them again. Remove the reader and do its work in the handler when \`isLastTry\` is true, or acknowledge this warning if the reader should handle them; see docs/from-a-dual-write.md#your-failure-handling.`,
     })
   return warnings
 }

@@ -31,7 +31,7 @@ export interface Window {
  * definition it cannot tell, so the operator replays what came after the deployment, which no other code has handled.
  */
 export function replaysAfter(printed: readonly string[], consumerName: string, { ended }: Window): string[] {
-  const replays = printed.flatMap((line) => /(?:^ +|`)(outbox replay [^`]*)`?$/.exec(line)?.[1] ?? [])
+  const replays = printed.flatMap((line) => /^ +(outbox replay .*) --dry-run$/.exec(line)?.[1] ?? [])
   if (
     replays.length > 0 ||
     !printed.some((line) => line.includes(describeReason({ code: 'handlersUnknown' })))

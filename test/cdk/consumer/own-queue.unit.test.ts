@@ -189,7 +189,7 @@ it.each([true, false])(
     const { stack, dead } = setUpExistingApp({ consumer: { retry } })
     handlerFunction(stack, 'Drain').addEventSource(new SqsEventSource(dead))
     expect(warningsOf(stack)).toEqual([
-      expect.stringMatching(/Shop\/Drain.* reads the dead-letter queue at 'Shop\/Dead'/),
+      expect.stringMatching(/Shop\/Drain.* reads the dead-letter queue at 'Shop\/Dead'.*--resend.*isLastTry/),
     ])
   },
 )

@@ -4,6 +4,7 @@ import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbrid
 import { Duration } from 'aws-cdk-lib'
 import { jsonResponse } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
+import { MAX_TRANSIT_MS } from '../../../commands/shared/consumers/queue-backlog.js'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
 const SHIPPING: Deployed = { name: 'Shipping', types: ['Placed', 'Refunded'] }
@@ -82,6 +83,7 @@ it('reads the inbox at half the price, and does not believe a stale answer', asy
 const ON_CALL = { role: 'Shop/OnCall' }
 
 async function readPrintedDrop(...flags: string[]): Promise<string[]> {
+  await cloud.clock.advance(MAX_TRANSIT_MS)
   const { out, error } = await cli(['verify', ...flags], ON_CALL)
   return /outbox (drop [^`\n]*)/.exec(`${out}\n${error}`)?.[1]?.split(' ') ?? []
 }
@@ -93,7 +95,7 @@ it('drops a missing event with the printed command, and only once', async () => 
   expect(await cli([...drop, '--dry-run'], ON_CALL)).toMatchObject({
     code: 0,
     out: expect.stringContaining('1 would be dropped'),
-    error: expect.stringContaining('If a copy is still queued, Shipping will run it'),
+    error: expect.stringContaining('only writes a record'),
   })
   expect(await cli(drop, { ...ON_CALL, ask: async () => 'n' })).toMatchObject({ code: 1 })
   const { code, out } = await cli([...drop, '--yes', '--json'], ON_CALL)
@@ -200,8 +202,10 @@ it('names the events of a type that a consumer gained, and replays only those', 
   const { code, out } = await cli(['verify'])
   expect(code).toBe(0)
   expect(out).toMatch(new RegExp(`Shipping, 2 Paid events from .*\n.*Order/e  ${paid.eventId}`))
-  expect(out).toMatch(/^Added was added after 2 events\..*\nView was added .*\n\n/m)
-  const replay = /outbox (replay --to Shipping .*)/.exec(out)?.[1]?.split(' ') ?? []
+  expect(out).toMatch(
+    /repeats its effects.*Added was added after 2 events\.\n +outbox replay [^\n]* --dry-run\n/s,
+  )
+  const replay = /outbox (replay --to Shipping .*) --dry-run/.exec(out)?.[1]?.split(' ') ?? []
   expect(JSON.parse((await cli([...replay, '--yes', '--json'])).out)).toMatchObject({ sent: 2 })
 })
 
