@@ -99,7 +99,7 @@ async function* findHeldIds(
     if (searched > MAX_SEARCHED_ROWS) return
     const keys = page.flatMap((row) => {
       const place = positionIn(metadataIn(row.detail))
-      return place === undefined ? [] : heldKey(inbox, row, place)
+      return place === undefined ? [] : [heldKey(inbox, row, place)]
     })
     yield (await heldIdsAt(clients, inbox.table, keys, clock.now())).filter((id) => id !== undefined)
   }
