@@ -10,6 +10,7 @@ import type { AwsClients } from '../aws/clients.js'
 import { StackContents } from '../aws/stack-contents.js'
 import { parseDeployedRoute } from './deployed-route.js'
 import {
+  type Change,
   type EventPage,
   FUNCTION,
   type ParsedEvent,
@@ -65,7 +66,7 @@ function parseEvent(event: StackEvent): ParsedEvent {
   if (!SUBSCRIPTION_TYPES.includes(type) && !KEPT_TYPES.test(type)) return { at }
   const variables = type === FUNCTION ? parseOutboxVariables(event.ResourceProperties) : undefined
   const route = parseDeployedRoute(type, event.ResourceProperties)
-  return { at, change: { logicalId, physicalId, type, status, variables, route } }
+  return { at, change: { logicalId, physicalId, type, status, ...variables, route } }
 }
 
 async function listCurrentResources(clients: AwsClients, stack: string): Promise<Resource[]> {
@@ -82,17 +83,20 @@ async function listCurrentResources(clients: AwsClients, stack: string): Promise
 }
 
 /** The function's other variables may be secrets, so they are not kept. */
-function parseOutboxVariables(properties: string | undefined): Record<string, string> | undefined {
+function parseOutboxVariables(
+  properties: string | undefined,
+): Pick<Change, 'variables' | 'relayVariables'> | undefined {
   const variables = ['Environment', 'Variables'].reduce<unknown>(
     (outer, name) => (isPlainObject(outer) ? outer[name] : undefined),
     parseJson(properties),
   )
   if (!isPlainObject(variables)) return undefined
   const marks = [ENVIRONMENT.consumerName, ENVIRONMENT.keeperQueueName, ENVIRONMENT.relayMappingId]
-  if (!marks.some((name) => name in variables)) return undefined
-  return Object.fromEntries(
+  const own = Object.fromEntries(
     Object.values(ENVIRONMENT).flatMap((name) =>
       name in variables ? [[name, String(variables[name])]] : [],
     ),
   )
+  if (marks.some((name) => name in own)) return { variables: own }
+  return ENVIRONMENT.retentionSeconds in own ? { relayVariables: own } : undefined
 }

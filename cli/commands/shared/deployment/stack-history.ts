@@ -30,6 +30,8 @@ export interface Change extends Resource {
   readonly deployment: StackDeployment
   /** Only for a consumer's function, its keeper and a sweeper: the outbox's own variables after the change. */
   readonly variables?: Readonly<Record<string, string>>
+  /** The same for a relay. */
+  readonly relayVariables?: Readonly<Record<string, string>>
   /** Only for a rule or subscriber. */
   readonly route?: DeployedRoute
 }

@@ -53,12 +53,12 @@ export function retentionPeriods(
   if (oldest === undefined) periods.push(periodOf(-FOREVER, cutAt ?? FOREVER))
   else if (oldest.status !== 'CREATE_COMPLETE') periods.push(periodOf(-FOREVER, endOf(oldest)))
 
-  // The relay is updated first. If the deployment never reached the sweeper, we don't know what the relay got.
+  // The relay is updated first. If the deployment never reached the sweeper, only the relay had its settings.
   for (const change of changes) {
     const { physicalId, deployment } = change
     if (physicalId !== outbox.relayFunctionName || deployment.status?.startsWith('UPDATE_COMPLETE')) continue
     if (!deployed.some((one) => one.deployment === deployment))
-      periods.push(periodOf(deployment.startedAt, endOf(change)))
+      periods.push(periodOf(deployment.startedAt, endOf(change), change.relayVariables))
   }
   return periods
 }
@@ -90,7 +90,7 @@ export function isAllIndexed(periods: readonly RetentionPeriod[], since: number,
 /** When the rows that were published in the range are due for the archive. An end is infinite if it is unknown. */
 export function dueSpans(periods: readonly RetentionPeriod[], range: Span): Span[] {
   // The table may be older than the outbox, with rows that another stack published.
-  const before = periodOf(-FOREVER, Math.min(...periods.map(({ from }) => from)))
+  const before = periodOf(-FOREVER, Math.min(...periods.map(({ from }) => from)) - 1)
   return joined(
     periodsIn([before, ...periods], range).map(({ from, to, retention }) =>
       retention === undefined

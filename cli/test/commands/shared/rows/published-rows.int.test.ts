@@ -46,7 +46,11 @@ async function setUp(history: readonly Settings[], Table: TableDescription = {},
       const ResourceProperties = JSON.stringify({ Environment: { Variables: variables(one) } })
       return [
         { ...stack, ResourceStatus: `${verb}_IN_PROGRESS` },
-        { ...change, PhysicalResourceId: 'relay' },
+        {
+          ...change,
+          PhysicalResourceId: 'relay',
+          ResourceProperties: ResourceProperties.replace(ENVIRONMENT.relayMappingId, 'OTHER'),
+        },
         ...(one.failsAfterRelay ? [] : [{ ...change, PhysicalResourceId: 'sweeper', ResourceProperties }]),
         { ...stack, ResourceStatus: `${verb}${one.failsAfterRelay ? '_ROLLBACK' : ''}_COMPLETE` },
       ] as StackEvent[]
@@ -177,6 +181,12 @@ describe('with an archive', () => {
     await publish([1, 20])
     expect(await read(21)).toMatchObject({ ages: [1, 20], gaps: [], calls: { Scan: 8 } })
     expect(await read(9)).toMatchObject({ ages: [1], scanNote: undefined })
+  })
+
+  it('does not scan after a failed deployment in which the relay kept the archive', async () => {
+    const { publish, read } = await setUp([WEEK, { ...WEEK, at: 20, failsAfterRelay: true }])
+    await publish([1, 20])
+    expect(await read(21)).toMatchObject({ ages: [1, 20], gaps: [], scanNote: undefined })
   })
 
   it('scans if it was off after the range, which took rows out of the index', async () => {
