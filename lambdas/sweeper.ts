@@ -84,6 +84,7 @@ type Handler = (event: unknown, context: Context) => Promise<void>
 
 export const handler: Handler = middy((_event: unknown, context: Context) => {
   if (environment.hasVerifier) telemetry.count(VERIFY_METRIC.expected, 1)
+  if (environment.hasHourlyVerifier) telemetry.count(VERIFY_METRIC.expectedHourly, 1)
   return sweeper.sweep(context)
 })
   .use(injectLambdaContext(logger, { logEvent: false }))

@@ -32,6 +32,8 @@ export const ENVIRONMENT = {
   maxPublishRate: 'OUTBOX_MAX_PUBLISH_RATE',
   consumerStacks: 'OUTBOX_CONSUMER_STACKS',
   hasVerifier: 'OUTBOX_HAS_VERIFIER',
+  hasHourlyVerifier: 'OUTBOX_HAS_HOURLY_VERIFIER',
+  verifyHourly: 'OUTBOX_VERIFY_HOURLY',
   verifyStack: 'OUTBOX_VERIFY_STACK',
   verifyOutbox: 'OUTBOX_VERIFY_OUTBOX',
   verifyRangeSeconds: 'OUTBOX_VERIFY_RANGE_SECONDS',
@@ -140,6 +142,7 @@ export interface SweeperEnvironment extends RelayEnvironment {
   readonly maxPublishRate?: number
   /** Whether the outbox has the nightly check. */
   readonly hasVerifier: boolean
+  readonly hasHourlyVerifier: boolean
 }
 
 /** The redrive function's settings. */
@@ -195,6 +198,7 @@ export function parseSweeperEnvironment(environment: Environment): SweeperEnviro
     giveUpAfterSeconds: integer(environment, ENVIRONMENT.giveUpAfterSeconds),
     maxPublishRate: rate === '' ? undefined : integer(environment, ENVIRONMENT.maxPublishRate),
     hasVerifier: environment[ENVIRONMENT.hasVerifier] === 'true',
+    hasHourlyVerifier: environment[ENVIRONMENT.hasHourlyVerifier] === 'true',
   }
 }
 
@@ -208,11 +212,12 @@ export function parseRedriveEnvironment(environment: Environment): RedriveEnviro
   }
 }
 
-/** The nightly check's settings. */
+/** The settings of the nightly or hourly check. */
 interface VerifierEnvironment {
   readonly stack: string
   readonly name: string
   readonly rangeSeconds: number
+  readonly isHourly: boolean
 }
 
 /** @throws OutboxError INVALID_CONFIGURATION naming the variable that is missing or malformed */
@@ -221,6 +226,7 @@ export function parseVerifierEnvironment(environment: Environment): VerifierEnvi
     stack: required(environment, ENVIRONMENT.verifyStack),
     name: required(environment, ENVIRONMENT.verifyOutbox),
     rangeSeconds: integer(environment, ENVIRONMENT.verifyRangeSeconds),
+    isHourly: environment[ENVIRONMENT.verifyHourly] === 'true',
   }
 }
 

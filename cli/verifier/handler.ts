@@ -1,5 +1,5 @@
 // The function behind the construct's `verify` prop. It runs the command's own operation, logs the command's report,
-// and emits the metrics for the two alarms. It stores nothing and never resends.
+// and emits the metrics for the two alarms. It never resends.
 
 import { parseVerifierEnvironment } from '../../lib/environment.js'
 import { PowertoolsSink } from '../../lib/telemetry/powertools-sink.js'
@@ -10,13 +10,19 @@ import { outboxCommand, withCommandTarget } from '../commands/printed-command.js
 import { awsClients, awsPlace } from '../commands/shared/aws/clients.js'
 import { findOutbox } from '../commands/shared/aws/find-outbox.js'
 import { printable } from '../commands/text.js'
+import type { Continuation } from '../commands/verify/continuation.js'
+import type { VerifyContext } from '../commands/verify/options.js'
 import { verifyReport } from '../commands/verify/report.js'
-import { verify } from '../commands/verify/verify.js'
-import { emitMetrics, type RunSummary, SKIPPED_MS, summarizeRun } from './run-summary.js'
+import { type Findings, verify } from '../commands/verify/verify.js'
+import { runHourly } from './hourly-run.js'
+import { emitMetrics, type Run, type RunSummary, SKIPPED_MS, summarizeRun } from './run-summary.js'
 
-const { stack, name, rangeSeconds } = parseVerifierEnvironment(process.env)
+const { stack, name, rangeSeconds, isHourly } = parseVerifierEnvironment(process.env)
 const target = { stack, outbox: name, region: process.env['AWS_REGION'] }
 const telemetry = new PowertoolsSink({ serviceName: name })
+
+const OTHER_APPS: string =
+  "Another app's consumer is checked once that app gives `consumer.grantVerify` to this function's role: see docs/nightly-check.md#consumers-in-other-apps."
 
 export function handler(): Promise<RunSummary> {
   return withCommandTarget(target, () =>
@@ -28,31 +34,51 @@ export function handler(): Promise<RunSummary> {
 }
 
 async function runCheck(): Promise<RunSummary> {
-  const [since, until] = [rangeSeconds * 1_000, SKIPPED_MS].map((age) =>
-    new Date(clock.now() - age).toISOString(),
-  )
-  log(`Running \`${outboxCommand(`verify --since ${since} --until ${until}`)}\``)
   const clients = awsClients(await awsPlace(target))
   try {
-    const context = {
-      clients,
-      outbox: await findOutbox(clients, target),
-      options: { ...target, since, until },
-      clock,
-    }
-    const findings = await verify(context).select({ ...UNATTENDED, note: log })
-    const summary = summarizeRun(findings)
+    const context = { clients, outbox: await findOutbox(clients, target), options: target, clock }
+    const { findings, summary, notes } = isHourly
+      ? await runHourly(context, rangeSeconds * 1_000, verifySpan)
+      : await runNightly(context)
     emitMetrics(telemetry, summary)
 
     const { lines, hints = [], warnings = [] } = verifyReport(findings)
-    for (const line of [...lines, ...hints, ...warnings].filter(Boolean)) log(line)
-    if (summary.completed && warnings.length > 0)
-      log("These errors are not about this app's consumers, so the run counts as completed.")
+    for (const line of [...lines, ...hints, ...warnings, ...notes].filter(Boolean)) log(line)
+    if (
+      findings.verification.consumers.some(
+        ({ name, error }) => error && !findings.uncheckedInApp.includes(name),
+      )
+    )
+      log(
+        summary.completed
+          ? `These errors are not about this app's consumers, so the run counts as completed. ${OTHER_APPS}`
+          : OTHER_APPS,
+      )
     log(JSON.stringify(summary))
     return summary
   } finally {
     clients.close()
   }
+}
+
+async function runNightly(context: VerifyContext): Promise<Run> {
+  const now = clock.now()
+  const findings = await verifySpan(context, now - rangeSeconds * 1_000, now - SKIPPED_MS)
+  return { findings, summary: summarizeRun(findings), notes: [] }
+}
+
+function verifySpan(
+  context: VerifyContext,
+  from: number,
+  to: number,
+  continuation?: Continuation,
+): Promise<Findings> {
+  const [since, until] = [from, to].map((time) => new Date(time).toISOString())
+  log(`Running \`${outboxCommand(`verify --since ${since} --until ${until}`)}\``)
+  return verify({ ...context, options: { ...target, since, until } }, continuation).select({
+    ...UNATTENDED,
+    note: log,
+  })
 }
 
 /** Plain text, because JSON would escape the quotes of a command that someone wants to paste. */

@@ -1,4 +1,4 @@
-// Decides what a nightly run tells the alarms.
+// Decides what a run tells the alarms.
 
 import { VERIFY_METRIC } from '../../lib/telemetry/names.js'
 import type { TelemetrySink } from '../../lib/telemetry/sink.js'
@@ -10,16 +10,42 @@ export const SKIPPED_MS: number = 5 * 60_000
 /** What the function returns, and its last log line. */
 export interface RunSummary {
   readonly events: number
+  /** Includes the events whose messages other code took without a record. */
   readonly missing: number
-  /** Whether the run checked every consumer of the outbox's app. */
+  /** Whether the run checked all of its events, for every consumer of the outbox's app. */
   readonly completed: boolean
   /** The app's consumers and stacks that the run did not fully check. */
   readonly unchecked: readonly string[]
 }
 
-/** The role cannot read other apps' consumers, so errors about them are normal, and do not count. */
-export function summarizeRun({ verification: { events, missing }, uncheckedInApp }: Findings): RunSummary {
-  return { events, missing, completed: uncheckedInApp.length === 0, unchecked: uncheckedInApp }
+export interface Run {
+  readonly findings: Findings
+  readonly summary: RunSummary
+  /** What the log says after the command's report. */
+  readonly notes: readonly string[]
+}
+
+export function summarizeRun(findings: Pick<Findings, 'verification' | 'uncheckedInApp'>): RunSummary {
+  const { events, missing, consumers } = findings.verification
+  const taken = consumers.flatMap(({ name, unknown }) =>
+    unknown.filter(({ code }) => code === 'otherReader').map((group) => ({ name, events: group.events })),
+  )
+  const unchecked = [...new Set([...listUnread(findings), ...taken.map(({ name }) => name)])].sort()
+  return {
+    events,
+    missing: taken.reduce((sum, group) => sum + group.events, missing),
+    completed: unchecked.length === 0,
+    unchecked,
+  }
+}
+
+/** The role may not read other apps' consumers, so errors about them count only if the run checked no consumer at all. */
+export function listUnread({
+  verification: { consumers },
+  uncheckedInApp,
+}: Pick<Findings, 'verification' | 'uncheckedInApp'>): string[] {
+  const hasCheckedAny = consumers.some(({ error }) => error === null)
+  return [...new Set([...uncheckedInApp, ...(hasCheckedAny ? [] : consumers.map(({ name }) => name))])].sort()
 }
 
 export function emitMetrics(telemetry: TelemetrySink, { missing, completed }: RunSummary): void {

@@ -17,7 +17,8 @@ export const SCHEDULED_EVENT_AGE: Duration = Duration.minutes(1)
 export const KEEPER_INTERVAL: Duration = Duration.minutes(15)
 
 /** A time of day is `HH:MM` in UTC. */
-type Timing = { readonly interval: Duration } | { readonly timeOfDay: string }
+type Timing =
+  { readonly interval: Duration } | { readonly timeOfDay: string } | { readonly minuteOfHour: number }
 
 type ScheduleOptions = Timing & {
   readonly description: string
@@ -54,6 +55,7 @@ export function functionSchedule(
 
 function toExpression(timing: Timing): ScheduleExpression {
   if ('interval' in timing) return ScheduleExpression.rate(timing.interval)
+  if ('minuteOfHour' in timing) return ScheduleExpression.cron({ minute: String(timing.minuteOfHour) })
   const [hour, minute] = timing.timeOfDay.split(':').map(Number).map(String)
   return ScheduleExpression.cron({ hour, minute })
 }

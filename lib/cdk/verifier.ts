@@ -1,14 +1,15 @@
-// The nightly check: a scheduled function that runs `outbox verify`. Its handler is in cli/verifier.
+// The nightly or hourly check: a scheduled function that runs `outbox verify`. Its handler is in cli/verifier.
 
 import { Aws, Duration, Lazy, Names, Stack, Token } from 'aws-cdk-lib'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Construct } from 'constructs'
 import { ENVIRONMENT } from '../environment.js'
 import { isPlainObject } from '../util/json.js'
 import { type CommonFunctionOptions, functionSettings, outboxFunction, validateFunction } from './function.js'
 import type { OperatedOutbox } from './grants/operators.js'
-import { grantVerifier } from './grants/verifiers.js'
+import { grantCheckpoint, grantVerifier } from './grants/verifiers.js'
 import { deployStackAfter, needsExport } from './limits/without-export.js'
 import { rootStackOf } from './monitoring/description.js'
 import { functionSchedule } from './schedule.js'
@@ -24,16 +25,23 @@ import {
   validationError,
 } from './synth/validation.js'
 
-/** Settings of the nightly check. */
+/** Settings of the nightly or hourly check. */
 export interface VerifyProps {
+  /**
+   * Runs the check each hour. A run reads the new events, and those whose result is still open, so it keeps up with a
+   * busy outbox. It needs `archive`, and stores one item in the outbox's table.
+   * @default false
+   */
+  readonly hourly?: boolean
   /**
    * How far back each run checks, from 26 hours to `retention`. A shorter range costs less. But a loss can take the
    * consumer's retry window to show, and the alarm ends when a missing event leaves the range.
+   * With `hourly`, this is how far back the first run starts, from 1 hour to `retention`.
    * @default - 6 days, or `retention` if that is shorter
    */
   readonly range?: Duration
   /**
-   * When the check starts each day, as `HH:MM` in UTC.
+   * When the check starts each day, as `HH:MM` in UTC. Not with `hourly`.
    * @default '03:00'
    */
   readonly timeOfDay?: string
@@ -45,21 +53,24 @@ export interface VerifyProps {
   readonly memorySize?: number
 }
 
-/** The nightly check of an outbox. */
+/** The nightly or hourly check of an outbox. */
 export interface NightlyCheck {
   /** Runs the check. Invoke it without a payload to start a run by hand. */
   readonly verifierFunction: LambdaFunction
-  /** How far back each run checks. */
+  /** How far back each nightly run checks, or the first hourly one. */
   readonly range: Duration
+  /** Whether the check runs each hour. */
+  readonly hourly?: boolean
 }
 
-export type VerifySettings = Required<VerifyProps>
+export type VerifySettings = Required<Omit<VerifyProps, 'timeOfDay'>> & Pick<VerifyProps, 'timeOfDay'>
 
 export const VERIFY_PROP_TYPES: PropTypes = {
   verify: {
-    expected: '`true` or `{ range, timeOfDay }`',
+    expected: '`true` or an object such as `{ hourly: true }`',
     accepts: (value) => typeof value === 'boolean' || isPlainObject(value),
   },
+  'verify.hourly': { expected: '`true` or `false`', accepts: (value) => typeof value === 'boolean' },
   'verify.range': DURATION,
   'verify.timeOfDay': {
     expected: "a string, for example '03:00'",
@@ -81,23 +92,56 @@ export function verifySettings(
   retention: Duration,
 ): VerifySettings | undefined {
   if (!verify) return undefined
-  const { range, timeOfDay, memorySize } = verify === true ? {} : verify
+  const { hourly, range, timeOfDay, memorySize } = verify === true ? {} : verify
   return {
+    hourly: hourly ?? false,
     range: range ?? Duration.seconds(Math.min(DEFAULT_RANGE_SECONDS, seconds(retention))),
-    timeOfDay: timeOfDay ?? '03:00',
+    timeOfDay: timeOfDay ?? (hourly ? undefined : '03:00'),
     memorySize: memorySize ?? MEMORY_MIB,
   }
 }
 
-export function validateVerify(settings: VerifySettings | undefined, retention: Duration): string[] {
+export function validateVerify(
+  settings: VerifySettings | undefined,
+  retention: Duration,
+  { archive }: { readonly archive?: boolean | IBucket },
+): string[] {
   if (settings === undefined) return []
+  return [
+    ...(settings.hourly
+      ? validateHourly(settings, retention, Boolean(archive))
+      : validateNightly(settings, retention)),
+    ...validateFunction('verify', functionSettings(settings)),
+  ]
+}
+
+function validateHourly(
+  { range, timeOfDay }: VerifySettings,
+  retention: Duration,
+  hasArchive: boolean,
+): string[] {
+  const reason = '1 hour to `retention`: older events have left the table'
+  return [
+    ...validateDuration('verify.range', range, HOUR, seconds(retention), reason),
+    ...(hasArchive
+      ? []
+      : [
+          'Expected `archive` with `verify.hourly`, because each run would otherwise scan the table. Add `archive: true`',
+        ]),
+    ...(timeOfDay === undefined
+      ? []
+      : [
+          'Expected no `verify.timeOfDay` with `verify.hourly`, which runs at each full hour. Remove one of them',
+        ]),
+  ]
+}
+
+function validateNightly({ range, timeOfDay = '' }: VerifySettings, retention: Duration): string[] {
   if (seconds(retention) < MIN_RANGE_SECONDS)
     return ['Expected `retention` to be at least 26 hours with `verify`, so that one run overlaps the next']
-  const { range, timeOfDay } = settings
   const reason = '26 hours to `retention`: the runs must overlap, and older events have left the table'
   return [
     ...validateDuration('verify.range', range, MIN_RANGE_SECONDS, seconds(retention), reason),
-    ...validateFunction('verify', functionSettings(settings)),
     ...(TIME_OF_DAY.test(timeOfDay)
       ? []
       : [validationError('verify.timeOfDay', "be HH:MM in UTC, such as '03:00'", timeOfDay)]),
@@ -107,7 +151,7 @@ export function validateVerify(settings: VerifySettings | undefined, retention: 
 /** Creates the function, its permissions in every stack that has a consumer, and its schedule. */
 export function createVerifier(
   outbox: OperatedOutbox & { readonly sweeperFunction: LambdaFunction },
-  { range, timeOfDay, memorySize }: VerifySettings,
+  { hourly, range, timeOfDay, memorySize }: VerifySettings,
   common: CommonFunctionOptions,
 ): NightlyCheck {
   const verifierFunction = outboxFunction(outbox, 'Verifier', {
@@ -124,19 +168,24 @@ export function createVerifier(
       [ENVIRONMENT.verifyStack]: Aws.STACK_NAME,
       [ENVIRONMENT.verifyOutbox]: outbox.outboxName,
       [ENVIRONMENT.verifyRangeSeconds]: String(seconds(range)),
+      ...(hourly && { [ENVIRONMENT.verifyHourly]: 'true' }),
     },
   })
   const role = verifierFunction.role as IRole
   referByName(role)
   grantVerifier(role, outbox)
-  outbox.sweeperFunction.addEnvironment(ENVIRONMENT.hasVerifier, 'true')
+  if (hourly) grantCheckpoint(role, outbox)
+  outbox.sweeperFunction.addEnvironment(
+    hourly ? ENVIRONMENT.hasHourlyVerifier : ENVIRONMENT.hasVerifier,
+    'true',
+  )
   // A rate would start the first run at once, before the consumers' stacks have granted anything.
   functionSchedule(outbox, 'VerifySchedule', {
-    description: 'Starts the nightly check',
-    timeOfDay,
+    description: `Starts the ${hourly ? 'hourly' : 'nightly'} check`,
+    ...(timeOfDay === undefined ? { minuteOfHour: 0 } : { timeOfDay }),
     target: verifierFunction,
   })
-  return { verifierFunction, range }
+  return { verifierFunction, range, hourly }
 }
 
 /** Roles are global, and one stack can be deployed to several Regions. */

@@ -44,6 +44,9 @@ export const DROP_PREFIX = 'OUTBOX-DROP#'
 /** The record of an idempotency key has the key `OUTBOX-REQUEST#<hash>`. Writers may read these items. */
 export const REQUEST_PREFIX = 'OUTBOX-REQUEST#'
 
+/** The hourly check's checkpoint has the key `OUTBOX-VERIFY#<outbox>#<region>`. */
+export const CHECKPOINT_PREFIX = 'OUTBOX-VERIFY#'
+
 /** In a consumer's inbox, `INBOX#<consumer>#<eventId>` records that an event was handled. */
 export const INBOX_PREFIX = 'INBOX#'
 /** In a consumer's inbox, `INBOX-ORDER#<consumer>#…` records the highest position handled for an aggregate. */

@@ -86,7 +86,7 @@ export const METRICS_BY_EVENT_TYPE: readonly MetricByEventType[] = [
   METRIC.givenUp,
 ]
 
-/** The metrics of the nightly check. Their dimension is the outbox's name. */
+/** The metrics of the nightly or hourly check. Their dimension is the outbox's name. */
 export const VERIFY_METRIC = {
   /** Gauge: the missing events that a run found. A run that could not check everything reports no 0. */
   missing: 'EventsMissing',
@@ -94,6 +94,8 @@ export const VERIFY_METRIC = {
   completed: 'VerifyCompleted',
   /** 1 from each sweep, while the outbox has the nightly check. */
   expected: 'VerifyExpected',
+  /** The same for the hourly check. With one metric for both, the hours before a switch would raise the alarm. */
+  expectedHourly: 'VerifyExpectedHourly',
 } as const
 
 /** The metrics of a consumer. Unless a comment says otherwise, each is a count, and its dimension is the consumer's name. */

@@ -43,6 +43,7 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'Outbox/SweeperRole: logs:PutLogEvents on Outbox/SweeperLogs': IN_MEMORY,
   'Outbox/RedriveRole: logs:CreateLogStream on Outbox/RedriveLogs': IN_MEMORY,
   'Outbox/RedriveRole: logs:PutLogEvents on Outbox/RedriveLogs': IN_MEMORY,
+  'Outbox/VerifierRole: kms:GenerateDataKeyWithoutPlaintext': FOR_TABLE_KEY,
   'Outbox/VerifierRole: logs:CreateLogStream': IN_MEMORY,
   'Outbox/VerifierRole: logs:PutLogEvents': IN_MEMORY,
   'Outbox/RedriveRole: sqs:ChangeMessageVisibility on Outbox/RedriveQueue': LAMBDA_POLLS,

@@ -131,6 +131,7 @@ describe("the sweeper's environment", () => {
       giveUpAfterSeconds: 24 * 60 * 60,
       maxPublishRate: undefined,
       hasVerifier: false,
+      hasHourlyVerifier: false,
       archiveBucket: undefined,
       metricsByEventType: [],
     })

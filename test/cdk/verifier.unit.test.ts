@@ -17,6 +17,7 @@ import { override, resource, setUpOutboxStack, variables } from '../support/cdk/
 import { orderPaid } from '../support/events.js'
 
 const POLICY = 'AWS::IAM::ManagedPolicy'
+const HOURLY = { archive: true, verify: { hourly: true } }
 
 /** Two stacks and a nested one, with customer keys and a role for each grant. */
 function setUpApp(verify: boolean, stackProps?: StackProps) {
@@ -44,6 +45,8 @@ it.each<[TransactionalOutboxProps, number, string]>([
   [{ verify: true }, 6, 'cron(0 3 * * ? *)'],
   [{ verify: true, retention: Duration.days(2) }, 2, 'cron(0 3 * * ? *)'],
   [{ verify: { range: Duration.days(3), timeOfDay: '23:05' } }, 3, 'cron(5 23 * * ? *)'],
+  [HOURLY, 6, 'cron(0 * * * ? *)'],
+  [{ ...HOURLY, retention: Duration.days(2) }, 2, 'cron(0 * * * ? *)'],
 ])('sets the range and the schedule (%#)', (props, days, ScheduleExpression) => {
   const template = setUpOutboxStack(props).template()
   const environment = variables(template, 'OutboxVerifier')
@@ -65,6 +68,10 @@ it.each<[object, string]>([
   [{ verify: { timeOfDay: '24:00' } }, '`verify.timeOfDay` to be HH:MM in UTC'],
   [{ verify: { timeOfDay: 3 } }, '`verify.timeOfDay` to be a string'],
   [{ verify: { memorySize: 64 } }, '`verify.memorySize` to be'],
+  [{ verify: { hourly: true } }, 'Add `archive: true`'],
+  [{ archive: true, verify: { hourly: 'false' } }, '`verify.hourly` to be `true` or `false`'],
+  [{ archive: true, verify: { hourly: true, timeOfDay: '03:00' } }, 'no `verify.timeOfDay` with'],
+  [{ archive: true, verify: { hourly: true, range: Duration.minutes(5) } }, '`verify.range` to be 3600 to'],
 ])('refuses %j', (props, message) => {
   expect(() => setUpOutboxStack(props)).toThrow(message)
 })
@@ -77,6 +84,14 @@ it.each([
   expect(resource(template, 'AWS::Lambda::Function', 'OutboxVerifier').Properties).toMatchObject({
     MemorySize,
   })
+})
+
+it.each([true, false])('keeps writers from the checkpoint only with the hourly check (%s)', (hourly) => {
+  const { stack, outbox, template } = setUpOutboxStack({ archive: true, verify: { hourly } })
+  outbox.grantWrite(handlerFunction(stack, 'Writer'))
+  const policy = JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'Writer'))
+  expect(policy.includes('OUTBOX-VERIFY#*')).toBe(hourly)
+  expect(/OUTBOX-VERIFY|hourly/i.test(JSON.stringify(template()))).toBe(hourly)
 })
 
 it('adds nothing without the prop', () => {
@@ -160,6 +175,22 @@ describe('the alarms', () => {
       )
     },
   )
+
+  it.each<[string, number[], number[]]>([
+    ['every run succeeds after a switch from the nightly check', [1, 2, 3, 4, 5, 6, 7, 8], []],
+    ['two runs fail', [1, 4, 5, 6, 7, 8], []],
+    ['the runs stop', [1, 2], [7, 8]],
+  ])('the hourly verify-failing, if %s', (_, goodHours, firing) => {
+    const alarm = alarmsOf(setUpOutboxStack(HOURLY).template()).get('verify-failing')
+    const history = alarmHistory(alarm, 8 * 60, (minute) => ({
+      VerifyExpected: minute < 0 && 1,
+      VerifyExpectedHourly: minute >= 0 && 1,
+      VerifyCompleted: goodHours.includes(minute / 60) && 1,
+    }))
+    expect([0, 1, 2, 3, 4, 5, 6, 7, 8].filter((hour) => history.at(hour * 60).state === 'ALARM')).toEqual(
+      firing,
+    )
+  })
 
   it.each([26, 48, 49])(
     'verify-failing allows a slow run, but no failed one, with a range of %i hours',

@@ -2,6 +2,7 @@
 
 import { heldKey } from '../../../lib/consumer/inbox/held-copies.js'
 import { orderKey, readPosition } from '../../../lib/consumer/inbox/inbox-store.js'
+import { tagOf } from '../../../lib/dead-letter/kept-letter.js'
 import { groupBy } from '../../../lib/util/collections.js'
 import { CliError } from '../errors.js'
 import { type Consistency, getItems } from '../shared/aws/get-items.js'
@@ -30,7 +31,10 @@ export interface ClassifiedEvent extends SubscribedEvent {
 /** Looks up an event's dead letter, drop and skips. */
 type FindTraces = (
   event: CheckedEvent,
-) => Pick<VerdictFacts, 'letter' | 'drop' | 'skips' | 'deadLetterGap' | 'deadLetterRetentionSeconds'>
+) => Pick<
+  VerdictFacts,
+  'letter' | 'hasKeptLetter' | 'drop' | 'skips' | 'deadLetterGap' | 'deadLetterRetentionSeconds'
+>
 
 /** A snapshot reads the consumer's dead letters, drops and skips once, and only if the inbox lacks an event. */
 export class ConsumerSnapshot {
@@ -108,10 +112,12 @@ export class ConsumerSnapshot {
   }
 
   async #readTraces(readRecords: () => Promise<Records>): Promise<FindTraces> {
-    const { clients, options, clock } = this.#context
+    const { clients, options, clock, trustsKeptKeys } = this.#context
     const { name, deadLetterQueueUrl } = this.#consumer
     const source = new DeadLetters(clients, this.#consumer, options, clock)
-    const survey = await source.survey().finally(() => source.close())
+    const keptTags = new Set<string>()
+    const search = trustsKeptKeys ? { onEventTag: (tag: string) => keptTags.add(tag) } : {}
+    const survey = await source.survey(search).finally(() => source.close())
     // Letters that are only out of sight make events unknown. Any other gap means that a call failed.
     const failure = survey.unseen > 0 ? survey.bucketGap : survey.gaps[0]
     if (failure !== undefined) throw new CliError(`cannot read the dead letters: ${failure}`)
@@ -130,6 +136,7 @@ export class ConsumerSnapshot {
     const skips = groupBy(records.skips.filter(isOwn), aggregateKey)
     return (event) => ({
       letter: letters.get(event.eventId)?.at(-1),
+      hasKeptLetter: keptTags.has(tagOf(event.eventId)),
       drop: drops.get(event.eventId)?.[0],
       deadLetterGap: survey.gaps[0],
       skips: skips.get(aggregateKey(event)) ?? [],

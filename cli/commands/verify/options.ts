@@ -17,4 +17,6 @@ export interface VerifyContext {
   readonly outbox: OutboxResources
   readonly options: VerifyOptions
   readonly clock: Clock
+  /** Takes a kept dead letter's key as proof of the letter. They never expire, so downloading all of them each hour adds up. */
+  readonly trustsKeptKeys?: boolean
 }

@@ -5,29 +5,29 @@ import { parseReplayRecords } from '../../replay/replay-records.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { readPartition } from '../shared/aws/read-partition.js'
-import { mayBypassInbox } from '../shared/deployment/consumer.js'
 import { once } from '../shared/deployment/deployment.js'
 import { expectedDelivery } from '../shared/deployment/expected-delivery.js'
 import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
 import { plural } from '../text.js'
-import { readBacklog } from './backlog.js'
+import { MAX_TRANSIT_MS, readBacklog } from '../shared/consumers/queue-backlog.js'
 import { type CheckedConsumer, describeFailure, type UncheckedConsumer } from './checked-consumers.js'
 import { toCheckedEvent } from './checked-event.js'
-import {
-  type ConsumerReader,
-  ConsumerReconciler,
-  MAX_TRANSIT_MS,
-  type ReconcileResult,
-} from './consumer-reconciler.js'
+import { type ConsumerReader, ConsumerReconciler, type ReconcileResult } from './consumer-reconciler.js'
 import { ConsumerSnapshot, type SubscribedEvent } from './consumer-snapshot.js'
-import { InboxUse } from './inbox-use.js'
+import type { Continuation } from './continuation.js'
+import { expectsOtherCode, InboxUse } from './inbox-use.js'
 import type { VerifyContext } from './options.js'
-import { readQueueCutoff } from './queue-cutoff.js'
+import { readQueueCutoff } from '../shared/consumers/queue-cutoff.js'
 import { readQueueMetrics } from './queue-metrics.js'
+import { Tally } from './tally.js'
 import type { UnwantedType } from './verification.js'
 
-export type ReconciledConsumer = CheckedConsumer & ReconcileResult
+interface ObservedConsumer extends CheckedConsumer {
+  readonly inboxUse: InboxUse
+}
+
+export type ReconciledConsumer = ObservedConsumer & ReconcileResult
 
 /** Passes each event to the reconciler of every consumer that subscribes to it. If one consumer fails, the others go on. */
 export class Reconciler {
@@ -36,9 +36,9 @@ export class Reconciler {
   readonly typesBySource: Map<string, Set<string>> = new Map()
   readonly failed: UncheckedConsumer[] = []
   readonly #context: VerifyContext
-  readonly #reconcilers: Map<CheckedConsumer, ConsumerReconciler> = new Map()
+  readonly #reconcilers: Map<ObservedConsumer, ConsumerReconciler> = new Map()
 
-  constructor(context: VerifyContext, consumers: readonly CheckedConsumer[]) {
+  constructor(context: VerifyContext, consumers: readonly CheckedConsumer[], continuation?: Continuation) {
     const { clients, outbox } = context
     const read = (): Promise<Records> => readOrScanRecords(clients, outbox)
     // Without a sort key, the drops take a scan, which costs too much to repeat for each snapshot.
@@ -47,11 +47,14 @@ export class Reconciler {
       readPartition(clients, outbox, `${REPLAY_PREFIX}${outbox.name}`).then(parseReplayRecords),
     )
     this.#context = context
-    for (const checked of consumers)
-      this.#reconcilers.set(
-        checked,
-        new ConsumerReconciler(createReader(context, checked, { readRecords, readReplays })),
-      )
+    for (const checked of consumers) {
+      const reader = createReader(context, checked, { readRecords, readReplays })
+      const { inboxUse } = reader
+      for (const at of continuation?.lastRecorded[checked.subscription.queueArn] ?? [])
+        inboxUse.addRecord(at, { kind: 'handled', before: at })
+      const tally = new Tally((result) => continuation?.onResult(checked, result))
+      this.#reconcilers.set({ ...checked, inboxUse }, new ConsumerReconciler(reader, tally))
+    }
   }
 
   async addEvents(page: readonly PublishedEvent[]): Promise<void> {
@@ -87,7 +90,7 @@ export class Reconciler {
   }
 
   async #forEachConsumer<Result>(
-    step: (reconciler: ConsumerReconciler, checked: CheckedConsumer) => Promise<Result>,
+    step: (reconciler: ConsumerReconciler, checked: ObservedConsumer) => Promise<Result>,
   ): Promise<Result[]> {
     const results = [...this.#reconcilers].map(async ([checked, reconciler]): Promise<Result[]> => {
       try {
@@ -121,7 +124,7 @@ function createReader(
   context: VerifyContext,
   checked: CheckedConsumer,
   { readRecords, readReplays }: OperatorRecords,
-): ConsumerReader {
+): ConsumerReader & { readonly inboxUse: InboxUse } {
   const { consumer, subscription } = checked
   return {
     snapshot: () => new ConsumerSnapshot(context, checked, readRecords),
@@ -132,7 +135,7 @@ function createReader(
         if (!isDenied(error)) throw error
       }),
     inboxUse: new InboxUse(subscription.functionDeployments, {
-      mayBypass: mayBypassInbox(consumer),
+      mayBypass: expectsOtherCode(consumer),
       readQueueMetrics: (span) => readQueueMetrics(context, consumer, span),
     }),
   }

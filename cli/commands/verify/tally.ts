@@ -23,9 +23,16 @@ export class Tally {
   withFormerEffects = 0
   /** The dead and unknown events by type. A replay of their time would send them too. */
   readonly #unsafeToReplay: Map<string, EventGroup> = new Map()
+  readonly #onResult?: (result: ClassifiedEvent) => void
+
+  constructor(onResult?: (result: ClassifiedEvent) => void) {
+    this.#onResult = onResult
+  }
 
   /** An event that is still outstanding is counted as missing. */
-  add({ event, expectation, record, verdict }: ClassifiedEvent): void {
+  add(result: ClassifiedEvent): void {
+    this.#onResult?.(result)
+    const { event, expectation, record, verdict } = result
     const { kind } = verdict
     this.counts[kind === 'outstanding' ? 'missing' : kind] += 1
     if (kind === 'handled') this.handledTypes.add(event.type)

@@ -31,6 +31,8 @@ export interface VerdictFacts extends Omit<ArrivalFacts, 'isHeld'> {
   readonly progress?: Progress
   /** This consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
+  /** Whether a key in the consumer's bucket shows a dead letter that was not downloaded. */
+  readonly hasKeptLetter?: boolean
   /** Why some dead letters could not be seen. */
   readonly deadLetterGap?: string
   /** How long the consumer is sure to keep a dead letter. */
@@ -44,6 +46,7 @@ export function classifyEvent(facts: VerdictFacts): Verdict {
 
   const arrival = findArrival({ ...facts, isHeld: isStillToCome && progress.heldIds.includes(event.eventId) })
   if (arrival?.kind === 'running') return unknown('effectRunning')
+  if (facts.hasKeptLetter && arrival?.kind !== 'handled') return { kind: 'dead' }
   if (arrival?.kind === 'unfinished') return unknown('effectUnfinished')
   if (arrival !== undefined) return { kind: arrival.kind }
 

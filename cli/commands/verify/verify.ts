@@ -4,8 +4,8 @@
 // 1. The consumer's deployed subscription wanted the event, then and now (`shared/deployment/expected-delivery.ts`).
 // 2. The consumer has no inbox record, dead letter, held copy, drop or skip of the event (`verdict.ts`).
 // 3. The function would have written a record, and no other code took the message (`inbox-use.ts`).
-// 4. The event is not on its way: the consumer's queues are too short to hold it (`backlog.ts`), or everything in them is
-//    newer (`queue-cutoff.ts`).
+// 4. The event is not on its way: the consumer's queues are too short to hold it (`shared/consumers/queue-backlog.ts`),
+//    or everything in them is newer (`shared/consumers/queue-cutoff.ts`).
 //
 // Where proof is lacking, the event is unknown (`unknown-reasons.ts`), and is never resent. This file streams the
 // published rows to `reconciler.ts`, and `consumer-reconciler.ts` applies steps 2 to 4 for each consumer.
@@ -21,6 +21,7 @@ import { plural } from '../text.js'
 import { findCheckedConsumers } from './checked-consumers.js'
 import { CONCURRENT_BATCHES } from './consumer-reconciler.js'
 import { describeOtherReader, toConsumerResult, toFailedResult } from './consumer-result.js'
+import type { Continuation } from './continuation.js'
 import type { VerifyContext } from './options.js'
 import { type ReconciledConsumer, Reconciler } from './reconciler.js'
 import { findUncoveredConsumers } from './uncovered-consumers.js'
@@ -31,18 +32,24 @@ const DAY = 86_400_000
 
 export interface Findings {
   readonly verification: Verification
-  /** The consumers that miss an event. */
+  /** The consumers that were checked. */
+  readonly reconciled: readonly ReconciledConsumer[]
+  /** Those that miss an event. */
   readonly missed: readonly ReconciledConsumer[]
   /** The consumers and stacks of the outbox's app that were not fully checked. `unread-in-app.ts` says which are the app's. */
   readonly uncheckedInApp: readonly string[]
 }
 
 /** `select` throws if the outbox's stack or rows cannot be read. A consumer's failure goes into `errors`. */
-export function verify(context: VerifyContext): Query<Findings> {
-  return { select: (feedback) => reconcile(context, feedback) }
+export function verify(context: VerifyContext, continuation?: Continuation): Query<Findings> {
+  return { select: (feedback) => reconcile(context, feedback, continuation) }
 }
 
-async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Findings> {
+async function reconcile(
+  context: VerifyContext,
+  feedback: Feedback,
+  continuation?: Continuation,
+): Promise<Findings> {
   const { clients, outbox, options, clock } = context
   const { since, until } = resolveRange(context)
   limitProvisionedReads(clients.dynamodb)
@@ -54,9 +61,11 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
     now: clock.now(),
   })
   const search = await findCheckedConsumers(context, deployment, since)
-  const reconciler = new Reconciler(context, search.checkedConsumers)
+  const reconciler = new Reconciler(context, search.checkedConsumers, continuation)
 
-  const rows = await publishedRows(deployment, { since, until: until - 1, clock })
+  const rows =
+    continuation?.readRows(deployment) ??
+    (await publishedRows(deployment, { since, until: until - 1, clock }))
   if (rows.scanNote !== undefined) feedback.note(rows.scanNote)
   const pages = rows.pages((share) =>
     feedback.progress(
@@ -81,9 +90,6 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
     ...search.uncheckedInApp,
     ...others.uncheckedInApp,
     ...reconciler.failed.map(({ name }) => name),
-    ...reconciled
-      .filter(({ tally }) => tally.unknown.has('otherReader'))
-      .map(({ consumer }) => consumer.name),
   ])
   return {
     verification: {
@@ -103,6 +109,7 @@ async function reconcile(context: VerifyContext, feedback: Feedback): Promise<Fi
         ...reconciled.flatMap(describeOtherReader),
       ],
     },
+    reconciled,
     missed: reconciled.filter(({ missing }) => missing.length > 0),
     uncheckedInApp: [...uncheckedInApp].sort(),
   }

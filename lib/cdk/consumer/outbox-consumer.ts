@@ -16,6 +16,7 @@ import { grantEraseConsumer } from '../grants/erasers.js'
 import { grantRecoverConsumer } from '../grants/leftovers.js'
 import { grantOperateConsumer, grantReplay } from '../grants/operators.js'
 import { grantPauseConsumer } from '../grants/pausers.js'
+import { grantVerifyConsumer } from '../grants/verifiers.js'
 import { variablesWarnings } from '../limits/variables.js'
 import type { ConsumerAlarms } from '../monitoring/alarms.js'
 import { monitorDefinedConsumer } from '../monitoring/consumer-monitoring.js'
@@ -272,6 +273,17 @@ export class OutboxConsumer extends ConsumerMetrics {
    */
   grantPause(grantee: IGrantable): Grant {
     return grantPauseConsumer(grantee, this)
+  }
+
+  /**
+   * Lets `outbox verify` check this consumer, for example in another app's nightly or hourly check. The role can then
+   * read the consumer's dead letters and inbox, and its stack's events. `outbox.grantVerify` and the `verify` prop
+   * already cover the consumers of their own app.
+   *
+   * @throws when the grantee has no policy
+   */
+  grantVerify(grantee: IGrantable): Grant {
+    return grantVerifyConsumer(grantee, this)
   }
 
   /**

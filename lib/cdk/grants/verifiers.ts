@@ -1,11 +1,12 @@
 // What `outbox verify` needs without `--resend`. It reads events and dead letters, and cannot send, write or delete any.
 
 import { Stack } from 'aws-cdk-lib'
-import type { IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
+import type { Grant, IGrantable, IRole } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IConstruct } from 'constructs'
 import {
   ATTRIBUTE,
+  CHECKPOINT_PREFIX,
   DROP_PREFIX,
   KEPT_PREFIX,
   OWNER_INDEX,
@@ -14,12 +15,12 @@ import {
 } from '../../store/layout.js'
 import { classicBus } from '../bus.js'
 import { consumerStacks, type GrantingConsumer } from '../consumer-registry.js'
-import { onlyKeys } from '../table/access.js'
+import { grantTableKey, onlyKeys } from '../table/access.js'
 import { onlyReading, toReadEvents } from './leftovers.js'
 import { toReadLogs, toReadParents, toReadRules } from './on-call.js'
 import { type OperatedOutbox, onlyInboxKeys, onStack, toFindConsumer } from './operators.js'
 import { grantAcrossStacks, type RoleGrant } from './role-policies.js'
-import { grantAll, type Statement } from './statements.js'
+import { explainWildcards, grantAll, type Statement } from './statements.js'
 
 const VERIFY: RoleGrant = {
   name: 'grantVerify',
@@ -49,13 +50,25 @@ export function grantVerify(role: IRole, outbox: OperatedOutbox, verifier?: IFun
           toReadLogs([verifier]),
         ])
     },
-    grantOnConsumer,
+    grantOnConsumer: grantVerifyConsumer,
   })
 }
 
 /** For the role of the nightly check's own function. */
 export function grantVerifier(role: IRole, outbox: OperatedOutbox): void {
-  grantAcrossStacks(NIGHTLY, role, outbox, { grantOnOutbox, grantOnConsumer })
+  grantAcrossStacks(NIGHTLY, role, outbox, { grantOnOutbox, grantOnConsumer: grantVerifyConsumer })
+}
+
+/** Lets the hourly check's function keep its checkpoint. */
+export function grantCheckpoint(role: IRole, { table, outboxName }: OperatedOutbox): void {
+  grantAll(role, [
+    {
+      actions: ['dynamodb:GetItem', 'dynamodb:PutItem'],
+      resourceArns: [table.tableArn],
+      conditions: onlyKeys([`${CHECKPOINT_PREFIX}${outboxName}#*`]),
+    },
+  ])
+  grantTableKey(role, table)
 }
 
 function grantOnOutbox(grantee: IGrantable, outbox: OperatedOutbox): void {
@@ -106,7 +119,8 @@ function toReadRows({ table, keys }: OperatedOutbox): Statement[] {
   ]
 }
 
-function grantOnConsumer(grantee: IGrantable, consumer: GrantingConsumer): void {
+/** @throws when the grantee has no policy to add to */
+export function grantVerifyConsumer(grantee: IGrantable, consumer: GrantingConsumer): Grant {
   const { consumerName, inboxTable, deadLetterQueue, deadLetterBucket } = consumer
   const statements: Statement[] = [
     ...toReadStack(consumer),
@@ -129,13 +143,16 @@ function grantOnConsumer(grantee: IGrantable, consumer: GrantingConsumer): void 
       { actions: ['dynamodb:BatchGetItem'], resourceArns, conditions: onlyInboxKeys(consumerName) },
     )
   }
-  grantAll(grantee, statements)
+  const grant = grantAll(grantee, statements)
+  const wildcards = statements.flatMap(({ resourceArns }) => resourceArns).filter((arn) => arn.includes('*'))
+  explainWildcards(grantee, wildcards, VERIFY.wildcards)
   const keys = [
     deadLetterQueue.encryptionMasterKey,
     deadLetterBucket?.encryptionKey,
     inboxTable?.encryptionKey,
   ]
   for (const key of keys) key?.grantDecrypt(grantee)
+  return grant
 }
 
 function toReadStack(scope: IConstruct): Statement[] {

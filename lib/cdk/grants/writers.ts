@@ -9,7 +9,13 @@ import { functionOf, unqualified } from '../function.js'
 import { variablesWarnings } from '../limits/variables.js'
 import { variableNames } from '../synth/cdk-internals.js'
 import { addWarnings, validateEnvironment, type Warning, warnAtSynth } from '../synth/validation.js'
-import { grantTableKey, IN_TRANSACTION, onlyKeys, outboxRowDenials } from '../table/access.js'
+import {
+  CHECKPOINT_DENIAL,
+  grantTableKey,
+  IN_TRANSACTION,
+  onlyKeys,
+  outboxRowDenials,
+} from '../table/access.js'
 import type { TableAttributes } from '../table/table.js'
 
 /**
@@ -21,7 +27,7 @@ import type { TableAttributes } from '../table/table.js'
  *
  * @throws when the grantee has no policy to add to
  */
-export function grantWriteOn(table: ITable, grantee: IGrantable): Grant {
+export function grantWriteOn(table: ITable, grantee: IGrantable, hasCheckpoint: boolean = false): Grant {
   const grant = Grant.addToPrincipal({
     grantee,
     actions: ['dynamodb:DeleteItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'],
@@ -44,7 +50,10 @@ export function grantWriteOn(table: ITable, grantee: IGrantable): Grant {
   })
   // The Allow would be unsafe without its Deny statements.
   grant.assertSuccess()
-  for (const { actions, conditions } of outboxRowDenials()) {
+  for (const { actions, conditions } of [
+    ...outboxRowDenials(),
+    ...(hasCheckpoint ? [CHECKPOINT_DENIAL] : []),
+  ]) {
     grantee.grantPrincipal.addToPrincipalPolicy(
       new PolicyStatement({
         effect: Effect.DENY,

@@ -12,8 +12,9 @@ import type { OperatedOutbox } from '../grants/operators.js'
 import { emptyingRole } from '../synth/cdk-internals.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { invalidConfiguration } from '../synth/validation.js'
-import { type Condition, outboxRowDenials } from '../table/access.js'
+import { CHECKPOINT_DENIAL, type Condition, type Denial, outboxRowDenials } from '../table/access.js'
 import { tableResource } from '../table/app-table.js'
+import type { NightlyCheck } from '../verifier.js'
 import { denyOnBus, guardBus, guardCustomBus } from './bus-guard.js'
 import { fromOtherRoles, fromRoles } from './guarded-roles.js'
 
@@ -105,7 +106,11 @@ function guardAgeTag(bucket: IBucket, writer: IFunction): void {
  *
  * @throws OutboxError INVALID_CONFIGURATION for a table whose policy cannot name these functions
  */
-export function guardTable(scope: Construct, table: ITable, workers: readonly IFunction[]): void {
+export function guardTable(
+  scope: Construct & { readonly nightlyCheck?: NightlyCheck },
+  table: ITable,
+  workers: readonly IFunction[],
+): void {
   const stack = Stack.of(scope)
   // The policy is part of the table, and the functions refer to the table. Two stacks would depend on each other.
   if (!hasOwnPolicy(table) || Stack.of(table) !== stack)
@@ -114,8 +119,7 @@ export function guardTable(scope: Construct, table: ITable, workers: readonly IF
         'from elsewhere. Leave the guard out: `grantWrite` puts the same restrictions on each writer.',
     ])
   table.node.addValidation({ validate: () => validateReplicaPolicies(table) })
-  for (const { actions, conditions } of outboxRowDenials()) {
-    const denied = actions.includes('dynamodb:PutItem') ? fromRoles(table) : fromOtherRoles(table, workers)
+  const deny = ({ actions, conditions }: Denial, denied: Condition): void => {
     table.addToResourcePolicy(
       new PolicyStatement({
         effect: Effect.DENY,
@@ -127,6 +131,13 @@ export function guardTable(scope: Construct, table: ITable, workers: readonly IF
       }),
     )
   }
+  for (const denial of outboxRowDenials())
+    deny(
+      denial,
+      denial.actions.includes('dynamodb:PutItem') ? fromRoles(table) : fromOtherRoles(table, workers),
+    )
+  if (scope.nightlyCheck?.hourly)
+    deny(CHECKPOINT_DENIAL, fromRoles(table, [scope.nightlyCheck.verifierFunction]))
 }
 
 function hasOwnPolicy(table: ITable): table is ITable & Pick<TableV2, 'addToResourcePolicy'> {

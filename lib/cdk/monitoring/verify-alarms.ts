@@ -1,4 +1,4 @@
-// The two alarms of the nightly check.
+// The two alarms of the nightly or hourly check.
 
 import { Duration } from 'aws-cdk-lib'
 import {
@@ -22,10 +22,12 @@ const PERIOD_HOURS = 2
 const TWO_NIGHTS_HOURS = 50
 /** A day, a period for a slow run, and a new stack's first period, which may be almost over when it gets data. */
 const ONE_NIGHT_HOURS = 28
+/** A deployment can fail an hourly run or two, and the next run makes up for them. */
+const HOURLY_FAILING_HOURS = 4
 
 export function verifyAlarms(
   outboxName: string,
-  { verifierFunction, range }: NightlyCheck,
+  { verifierFunction, range, hourly }: NightlyCheck,
 ): Readonly<Record<'eventsMissing' | 'verifyFailing', AlarmPlan>> {
   const metric = (metricName: string): Metric =>
     new Metric({
@@ -34,30 +36,33 @@ export function verifyAlarms(
       dimensionsMap: { [METRICS_DIMENSION]: outboxName },
       statistic: Stats.MAXIMUM,
     })
-  const failingHours = seconds(range) >= TWO_NIGHTS_HOURS * HOUR ? TWO_NIGHTS_HOURS : ONE_NIGHT_HOURS
+  const nightlyHours = seconds(range) >= TWO_NIGHTS_HOURS * HOUR ? TWO_NIGHTS_HOURS : ONE_NIGHT_HOURS
+  const failingHours = hourly ? HOURLY_FAILING_HOURS : nightlyHours
+  const check = `The ${hourly ? 'hourly' : 'nightly'} check`
   const advice = {
-    command: `verify --since ${Math.ceil(seconds(range) / HOUR)}h`,
+    // The hourly check's range says nothing about a loss's age, so its log has the exact command.
+    command: hourly ? 'verify' : `verify --since ${Math.ceil(seconds(range) / HOUR)}h`,
     lastStep: `A good run ends this alarm. To start one: \`aws lambda invoke --function-name ${verifierFunction.functionName} --invocation-type Event /dev/null\`.`,
     logOf: verifierFunction,
-    logSince: '3d',
+    logSince: hourly ? '2h' : '3d',
   }
   return {
     eventsMissing: {
       ...advice,
-      meaning: 'The nightly check found events that a consumer has missed.',
+      meaning: `${check} found events that a consumer has missed.${hourly ? ' Its log names them, and has the command that sends them.' : ''}`,
       metric: metric(VERIFY_METRIC.missing),
       missing: TreatMissingData.IGNORE,
     },
     verifyFailing: {
       ...advice,
-      meaning: `The nightly check has not checked all consumers for ${failingHours} hours.`,
+      meaning: `${check} has not checked all ${hourly ? 'events' : 'consumers'} for ${failingHours} hours.`,
       // Only the time since the check was turned on has data, so a new alarm is quiet. The sweeper reports that time,
       // because a verifier whose schedule is broken reports nothing.
       metric: new MathExpression({
         label: 'Completed checks',
         expression: 'IF(FILL(expected, 0) + FILL(completed, 0) > 0, FILL(completed, 0))',
         usingMetrics: {
-          expected: metric(VERIFY_METRIC.expected),
+          expected: metric(hourly ? VERIFY_METRIC.expectedHourly : VERIFY_METRIC.expected),
           completed: metric(VERIFY_METRIC.completed),
         },
         period: Duration.hours(PERIOD_HOURS),

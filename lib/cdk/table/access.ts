@@ -1,6 +1,6 @@
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
-import { PARTITION_PREFIX } from '../../store/layout.js'
+import { CHECKPOINT_PREFIX, PARTITION_PREFIX } from '../../store/layout.js'
 
 export type Condition = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 
@@ -50,10 +50,20 @@ export const IN_TRANSACTION: Condition = {
   'ForAnyValue:StringEquals': { [ENCLOSING_OPERATION]: [TRANSACTION] },
 }
 
-interface Denial {
+export interface Denial {
   readonly actions: readonly string[]
   readonly conditions: Condition
 }
+
+/** BatchWriteItem and PartiQL have their own IAM actions, so denying PutItem does not cover them. */
+const OTHER_WRITES: readonly string[] = [
+  'dynamodb:BatchWriteItem',
+  'dynamodb:DeleteItem',
+  'dynamodb:PartiQLDelete',
+  'dynamodb:PartiQLInsert',
+  'dynamodb:PartiQLUpdate',
+  'dynamodb:UpdateItem',
+]
 
 /** Denies every way to write an outbox row, except adding it in a transaction. */
 export function outboxRowDenials(): readonly Denial[] {
@@ -69,20 +79,15 @@ export function outboxRowDenials(): readonly Denial[] {
         StringNotEquals: { [ENCLOSING_OPERATION]: TRANSACTION },
       },
     },
-    // These are denied even in a transaction, because a writer only adds rows. BatchWriteItem and PartiQL have their
-    // own IAM actions, so denying PutItem does not cover them.
-    {
-      actions: [
-        'dynamodb:BatchWriteItem',
-        'dynamodb:DeleteItem',
-        'dynamodb:PartiQLDelete',
-        'dynamodb:PartiQLInsert',
-        'dynamodb:PartiQLUpdate',
-        'dynamodb:UpdateItem',
-      ],
-      conditions: ANY_OUTBOX_KEY,
-    },
+    // These are denied even in a transaction, because a writer only adds rows.
+    { actions: OTHER_WRITES, conditions: ANY_OUTBOX_KEY },
   ]
+}
+
+/** Denies every way to write the hourly check's checkpoint. A wrong checkpoint would silence the check. */
+export const CHECKPOINT_DENIAL: Denial = {
+  actions: ['dynamodb:PutItem', ...OTHER_WRITES],
+  conditions: { 'ForAnyValue:StringLike': { [LEADING_KEYS]: [`${CHECKPOINT_PREFIX}*`] } },
 }
 
 /**

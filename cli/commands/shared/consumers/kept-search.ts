@@ -15,6 +15,8 @@ export interface Search {
   readonly enough?: number
   /** Whether it also needs the other letters of each match's aggregate and FIFO group. */
   readonly withNeighbours?: boolean
+  /** Gets the event's tag from each key that has one, and those letters are not downloaded. */
+  readonly onEventTag?: (tag: string) => void
 }
 
 export interface KeptFindings {
@@ -106,13 +108,17 @@ export class KeptSearch {
 }
 
 /** Whether a key's letter can match. A key without tags rules nothing out. */
-function keyFilter({ ids = [], filters: { aggregate } = {} }: Search): (key: string) => boolean {
+function keyFilter({ ids = [], filters: { aggregate } = {}, onEventTag }: Search): (key: string) => boolean {
   const messageIds = new Set(possibleIds(ids))
   const events = new Set([...messageIds].map(tagOf))
   const wanted = aggregate && tagOf(`${aggregate.aggregateType}/${aggregate.aggregateId}`)
   return (key) => {
     const { messageId = '', tags } = parseKeptKey(key) ?? {}
     if (tags === undefined) return true
+    if (onEventTag !== undefined) {
+      onEventTag(tags.event)
+      return false
+    }
     const hasId = ids.length === 0 || messageIds.has(messageId) || events.has(tags.event)
     return hasId && (wanted === undefined || tags.aggregate === wanted)
   }

@@ -52,6 +52,8 @@ interface Plan {
   readonly scanNote?: string
 }
 
+type SomeKeys = KeyPages | readonly (readonly RowKey[])[]
+
 const CONCURRENT_BATCHES = 8
 /** The index normally follows the table within a fraction of this time. Milliseconds. */
 export const INDEX_LAG = 2_000
@@ -125,12 +127,16 @@ class PublishedRows {
 
   /** Up to 100 events at a time, in no order. @throws CliError, the SDK's error */
   async *pages(onProgress: OnProgress = () => undefined): AsyncGenerator<readonly PublishedEvent[]> {
-    const batches = inBatches(await this.#keys(onProgress))
-    for await (const page of pMapIterable(batches, (keys) => this.#read(keys), {
+    yield* this.pagesOf(await this.#keys(onProgress))
+    this.gaps = this.#findGaps()
+  }
+
+  /** The range's events that have these keys. @throws the SDK's error */
+  async *pagesOf(keys: SomeKeys): AsyncGenerator<readonly PublishedEvent[]> {
+    for await (const page of pMapIterable(inBatches(keys), (batch) => this.#read(batch), {
       concurrency: CONCURRENT_BATCHES,
     }))
       if (page.length > 0) yield page
-    this.gaps = this.#findGaps()
   }
 
   async #keys(onProgress: OnProgress): Promise<KeyPages> {
@@ -188,7 +194,7 @@ class PublishedRows {
 }
 
 /** Fills each batch, however few keys a page has. */
-async function* inBatches(pages: KeyPages): KeyPages {
+async function* inBatches(pages: SomeKeys): KeyPages {
   const keys: RowKey[] = []
   for await (const page of pages)
     for (const key of page) if (keys.push(key) === BATCH_GET_MAX_KEYS) yield keys.splice(0)

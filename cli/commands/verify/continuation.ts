@@ -1,0 +1,23 @@
+// What the hourly check passes to `verify`, so that a run continues from the checkpoint. See cli/verifier/hourly-run.ts.
+
+import type { Deployment } from '../shared/deployment/deployment.js'
+import type { OnProgress } from '../shared/rows/published-keys.js'
+import type { PublishedEvent } from '../shared/rows/published-rows.js'
+import type { CheckedConsumer } from './checked-consumers.js'
+import type { ClassifiedEvent } from './consumer-snapshot.js'
+
+/** The events that a run checks. */
+interface CheckedRows {
+  readonly scanNote?: string
+  /** What could not be read, as sentences. They are known after the last page. */
+  readonly gaps: readonly string[]
+  pages(onProgress: OnProgress): AsyncIterable<readonly PublishedEvent[]>
+}
+
+export interface Continuation {
+  /** Replaces the range's rows with those that have no final result yet. */
+  readonly readRows: (deployment: Deployment) => CheckedRows
+  /** What earlier runs got from `InboxUse.listLastRecorded`, by the consumer's queue ARN. */
+  readonly lastRecorded: Readonly<Record<string, readonly number[]>>
+  readonly onResult: (checked: CheckedConsumer, result: ClassifiedEvent) => void
+}

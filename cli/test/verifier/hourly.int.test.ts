@@ -1,0 +1,197 @@
+// The hourly check, with IAM enforced and two stacks. Each test continues where the one before ended.
+
+import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
+import { PutObjectCommand } from '@aws-sdk/client-s3'
+import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { BatchWriteCommand, DeleteCommand, GetCommand } from '@aws-sdk/lib-dynamodb'
+import { Duration } from 'aws-cdk-lib'
+import type { OutboxEvent } from 'serverless-outbox'
+import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { s3Client } from '../../../lib/archive/s3-archive.js'
+import { keptKey } from '../../../lib/dead-letter/kept-letter.js'
+import { chunk } from '../../../lib/util/collections.js'
+import { UNATTENDED } from '../../commands/operation.js'
+import { awsClients } from '../../commands/shared/aws/clients.js'
+import { findOutbox } from '../../commands/shared/aws/find-outbox.js'
+import { verify } from '../../commands/verify/verify.js'
+import { CheckpointStore } from '../../verifier/checkpoint.js'
+import { runHourly } from '../../verifier/hourly-run.js'
+import { type Deployed, order, setUp } from '../commands/verify/set-up.js'
+import { runVerifier, VERIFIER } from './run.js'
+
+const CONSUMERS: readonly Deployed[] = [
+  { name: 'Shipping', types: ['Placed'] },
+  { name: 'Mail', types: ['Sent'], isInTeam: true },
+  { name: 'Cache', types: ['Placed'], effects: 'repeatable' },
+]
+const sweeper = { interval: Duration.hours(1) }
+const { cloud, events, documents, assembly, publish, must, cli, effects } = await setUp(
+  { archive: true, isEncrypted: true, sweeper, verify: { hourly: true } },
+  CONSUMERS,
+)
+const clients = awsClients({ ...cloud.clientConfig, endpointUrl: cloud.endpoint })
+afterAll(clients.close)
+const outbox = await findOutbox(clients, { stack: 'Shop' })
+const context = { clients, outbox, options: { stack: 'Shop' }, clock: cloud.clock }
+const caller = cloud.logicalId(VERIFIER)
+const TableName = outbox.tableName
+const HEALTHY = { missing: 0, completed: true, unchecked: [] }
+
+const readCheckpoint = async () => (await new CheckpointStore(context).read()) ?? expect.unreachable()
+const readLog = () => cloud.logLines(VERIFIER).join('\n')
+const keyOf = ({ aggregateId, eventId }: OutboxEvent) => ({ pk: `OUTBOX#Order#${aggregateId}`, sk: eventId })
+
+/** Lets the schedule start a run, so that it starts none during the next 50 minutes. */
+const passFullHour = () => cloud.clock.advance(3_600_000 - (cloud.clock.now() % 3_600_000) + 120_000)
+
+async function loseMail(aggregateId: string): Promise<OutboxEvent> {
+  const [EventBusName, Name] = cloud.physicalId('Team/Mail/Rule').split('|')
+  const event = order('Sent', aggregateId, 1)
+  await events.send(new DisableRuleCommand({ EventBusName, Name }))
+  await publish(event)
+  await events.send(new EnableRuleCommand({ EventBusName, Name }))
+  return event
+}
+
+/** Runs the check in this process. `meanwhile` runs after it has read the checkpoint, and can make its clock jump. */
+function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6 * 86_400_000) {
+  let ahead = 0
+  const jump = (ms: number) => {
+    ahead += ms
+  }
+  const clock = { now: () => cloud.clock.now() + ahead, sleep: async (ms: number) => jump(ms) }
+  return runHourly({ ...context, clock }, rangeMs, async (given, from, to, continuation) => {
+    await meanwhile(jump)
+    const options = { stack: 'Shop', since: new Date(from).toISOString(), until: new Date(to).toISOString() }
+    return verify({ ...given, options }, continuation).select(UNATTENDED)
+  })
+}
+
+it('runs each full hour, and reads a settled event only once', async () => {
+  await passFullHour()
+  expect(cloud.invocations(VERIFIER)).toHaveLength(1)
+  await publish(order('Placed', 'a', 1), order('Sent', 'a', 2))
+  expect(await runVerifier(cloud)).toEqual({ events: 2, ...HEALTHY })
+  expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
+  expect(Object.values((await readCheckpoint()).lastRecorded).flat()).toHaveLength(2)
+})
+
+it('reads a dead letter again, finds its purge, and accepts a kept letter by its key', async () => {
+  const dead = order('Placed', 'dead', 1, { isBad: true })
+  await publish(dead)
+  expect(await runVerifier(cloud)).toEqual({ events: 1, ...HEALTHY })
+  const [sqs, s3] = [new SQSClient(cloud.clientConfig), s3Client(cloud.clientConfig)]
+  onTestFinished(() => {
+    for (const client of [sqs, s3]) client.destroy()
+  })
+  await sqs.send(
+    new PurgeQueueCommand({ QueueUrl: cloud.physicalId('Shop/Outbox/Shipping/DeadLetterQueue') }),
+  )
+  expect(await runVerifier(cloud)).toEqual({ events: 1, ...HEALTHY, missing: 1 })
+
+  // A download of this object would fail the run.
+  const body = JSON.stringify({ metadata: { eventId: dead.eventId } })
+  const Key = keptKey({ sentAt: new Date(cloud.clock.now()).toISOString(), messageId: 'kept', body })
+  await s3.send(
+    new PutObjectCommand({
+      Bucket: cloud.physicalId('Shop/Outbox/Shipping/DeadLetterBucket'),
+      Key,
+      Body: 'unreadable',
+    }),
+  )
+  expect(await runVerifier(cloud)).toEqual({ events: 1, ...HEALTHY })
+
+  await documents.send(new DeleteCommand({ TableName, Key: keyOf(dead) }))
+  expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
+  expect((await readCheckpoint()).open).toEqual([])
+})
+
+it('keeps a loss through failed runs and a busy queue, until the command in its log repairs it', async () => {
+  await passFullHour()
+  await loseMail('lost')
+  cloud.faults.inject({ service: 'sqs', caller, kind: 'error', code: 'AccessDenied' })
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: false })
+  cloud.faults.clear()
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  cloud.faults.inject({ service: 'sqs', caller, kind: 'error', code: 'AccessDenied' })
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: false })
+  cloud.faults.clear()
+
+  // The new event is past the run's range, so its message could be the lost event's.
+  await must('pause', '--consumer', 'Mail')
+  await publish(order('Sent', 'waiting', 1))
+  const { summary, notes, findings } = await runHere(() => undefined)
+  expect(findings.verification.missing).toBe(0)
+  expect(summary).toMatchObject({ missing: 1, completed: true })
+
+  await must('resume', '--consumer', 'Mail')
+  const words = /replay .* --event \S+/.exec(notes.join('\n'))?.[0].split(' ') ?? []
+  expect(await cli([...words, '--yes'], { role: 'Shop/OnCall' })).toMatchObject({ code: 0 })
+  expect(await runVerifier(cloud)).toMatchObject(HEALTHY)
+  expect(await effects('Mail', 'lost')).toEqual([1])
+})
+
+it('does not overwrite the open events that a later run has saved meanwhile', async () => {
+  await passFullHour()
+  const { summary, notes } = await runHere(async () => {
+    await loseMail('raced')
+    expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  })
+  expect(summary).toMatchObject({ missing: 0, completed: false })
+  expect(notes).toEqual([expect.stringContaining('Another run has saved')])
+  expect((await readCheckpoint()).open).toMatchObject([{ aggregateId: 'raced', missedBy: ['Mail'] }])
+
+  cloud.faults.inject({
+    service: 'dynamodb',
+    operation: 'PutItem',
+    caller,
+    kind: 'error',
+    code: 'AccessDenied',
+  })
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: false })
+  cloud.faults.clear()
+  await must('verify', '--consumer', 'Mail', '--resend')
+  expect(await runVerifier(cloud)).toMatchObject(HEALTHY)
+})
+
+it('saves how far it has read when its time is up, and the next run continues there', async () => {
+  const before = await readCheckpoint()
+  await cloud.clock.advance('3m')
+  const publishedAt = cloud.clock.now()
+  await publish(order('Sent', 'late', 1))
+  await cloud.clock.advance('6m')
+  const { summary } = await runHere((jump) => jump(13 * 60_000))
+  expect(summary).toMatchObject({ events: 0, completed: false })
+  expect((await readCheckpoint()).until).toSatisfy((until) => until > before.until && until <= publishedAt)
+  expect(await runVerifier(cloud)).toEqual({ events: 1, ...HEALTHY })
+})
+
+it('fails a run that comes after its rows have expired', async () => {
+  const { summary, notes } = await runHere((jump) => jump(8 * 86_400_000))
+  expect(summary.completed).toBe(false)
+  expect(notes).toEqual([expect.stringContaining('left the table unchecked')])
+})
+
+it('counts the events that a release discards, in an hour without any record', async () => {
+  await cloud.deploy(
+    assembly(CONSUMERS.map((one) => ({ ...one, ...(one.name === 'Mail' && { isPlain: true }) }))),
+  )
+  await passFullHour()
+  await publish(order('Sent', 'discarded', 1))
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  await cloud.deploy(assembly(CONSUMERS))
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+})
+
+it('stays behind while too many events are open, and names their consumer', async () => {
+  const lost = await loseMail('many')
+  const { Item = {} } = await documents.send(new GetCommand({ TableName, Key: keyOf(lost) }))
+  const copies = Array.from({ length: 5_000 }, (_, at) => ({
+    PutRequest: { Item: JSON.parse(JSON.stringify(Item).replaceAll(lost.eventId, `copy-${at}`)) },
+  }))
+  for (const part of chunk(copies, 25))
+    await documents.send(new BatchWriteCommand({ RequestItems: { [TableName]: part } }))
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 5_002, completed: false })
+  expect(readLog()).toMatch(/Too many events are open.*Mail has 5002/)
+  expect((await readCheckpoint()).until).toBe(Date.parse(Item['obPublishedAt']))
+})

@@ -1,0 +1,164 @@
+// The hourly check reads an event once, and again only while its result can change. A run has three steps:
+//
+// 1. It reads the checkpoint: how far the check has read, and the events that are still open (`checkpoint.ts`).
+// 2. It verifies those events and the newer ones together, for as long as its time lasts (`unsettled-rows.ts`).
+// 3. It saves the next checkpoint, with the events that are open now (`open-events.ts`).
+//
+// The checkpoint never passes an event that is neither settled nor stored. So it stays behind if a consumer cannot be
+// read, the time is up, or too many events are open. Such a run still reports the losses that it found, but is not
+// completed. A run that is killed saves nothing, and the next one does its work.
+
+import { groupBy } from '../../lib/util/collections.js'
+import { errorLine } from '../commands/errors.js'
+import { aggregateWord, outboxCommand } from '../commands/printed-command.js'
+import { parseRetention } from '../commands/shared/rows/retention-periods.js'
+import { isoTime, plural, shellWord } from '../commands/text.js'
+import type { Continuation } from '../commands/verify/continuation.js'
+import type { VerifyContext } from '../commands/verify/options.js'
+import type { Findings } from '../commands/verify/verify.js'
+import { type Checkpoint, CheckpointStore, type OpenEvent } from './checkpoint.js'
+import { type EarlierLoss, identify, OpenEvents } from './open-events.js'
+import { listUnread, type Run, SKIPPED_MS, summarizeRun } from './run-summary.js'
+import { UnsettledRows } from './unsettled-rows.js'
+
+/** The rest of the function's 15 minutes is for waiting for the consumers, and for saving. */
+const READING_MS = 12 * 60_000
+const MAX_LISTED = 50
+
+type VerifySpan = (
+  context: VerifyContext,
+  since: number,
+  until: number,
+  continuation: Continuation,
+) => Promise<Findings>
+
+/** @throws CliError, the SDK's error */
+export async function runHourly(
+  context: VerifyContext,
+  rangeMs: number,
+  verifySpan: VerifySpan,
+): Promise<Run> {
+  const { clock } = context
+  const now = clock.now()
+  const store = new CheckpointStore(context)
+  const stored = await store.read()
+  const last = stored ?? { firstRunAt: now, until: now - rangeMs, open: [], lastRecorded: {} }
+  // Otherwise the start would move on for as long as the first runs fail.
+  if (stored === undefined) await store.save(last)
+
+  // A range that was shortened gives up only events from before the first run.
+  const since = Math.max(last.until, last.firstRunAt - rangeMs)
+  const until = Math.max(since, now - SKIPPED_MS)
+  const rows = new UnsettledRows({ open: last.open, since, until, deadline: now + READING_MS, clock })
+  const open = new OpenEvents(last.open)
+  const continuation: Continuation = {
+    readRows: (deployment) => ({ gaps: rows.gaps, pages: () => rows.pages(deployment) }),
+    lastRecorded: last.lastRecorded,
+    onResult: (checked, result) => open.addResult(checked, result),
+  }
+  const oldest = Math.min(since, ...last.open.map(({ publishedAt }) => publishedAt))
+  const findings = await verifySpan({ ...context, trustsKeptKeys: true }, oldest, until, continuation)
+
+  const unchecked = listUnread(findings)
+  const hasRow = (event: OpenEvent): boolean => rows.reread.has(identify(event))
+  carryOverUnchecked(open, last.open.filter(hasRow), findings)
+  const readUntil = unchecked.length > 0 ? since : rows.readUntil
+  const next = {
+    firstRunAt: last.firstRunAt,
+    ...open.toCheckpoint(Math.min(readUntil, await findFirstSurplus(findings, clock.now()))),
+    lastRecorded: updateLastRecorded(context, last, findings),
+  }
+  const failures = [
+    ...(next.until < readUntil ? [describeOverflow(next, open)] : []),
+    ...(rows.hasExpired && stored
+      ? ['The check was so far behind that events may have left the table unchecked.']
+      : []),
+    ...(await store.save(next).then(
+      (isSaved) =>
+        isSaved ? [] : ['Another run has saved its checkpoint meanwhile, so this run saved none.'],
+      (error: unknown) => [`Could not save the checkpoint: ${errorLine(error, context.options)}`],
+    )),
+  ]
+  const { events, missing } = summarizeRun(findings)
+  const completed = unchecked.length + failures.length === 0 && next.until >= until
+  return {
+    findings,
+    summary: { events, missing: missing + open.earlierLosses.length, completed, unchecked },
+    notes: [
+      ...describeEarlierLosses(open.earlierLosses),
+      ...describeGone(last.open.filter((event) => !hasRow(event))),
+      ...failures,
+    ],
+  }
+}
+
+/** A consumer without a result may have been removed. That is certain only if the run has read all of the app's stacks. */
+function carryOverUnchecked(open: OpenEvents, events: readonly OpenEvent[], findings: Findings): void {
+  const isPartial = listUnread(findings).length > 0
+  const isUnchecked = (name: string): boolean => {
+    const results = findings.verification.consumers.filter((consumer) => consumer.name === name)
+    return results.length === 0 ? isPartial : results.some(({ error }) => error !== null)
+  }
+  for (const event of events)
+    if (isPartial || event.missedBy.some(isUnchecked)) open.carryOver(event, isUnchecked)
+}
+
+/**
+ * When the first event was published that a consumer's reconciler had no room for. Events of a function that wrote no
+ * records don't count, because checking them would settle nothing.
+ */
+async function findFirstSurplus({ reconciled }: Findings, now: number): Promise<number> {
+  let first = Number.POSITIVE_INFINITY
+  for (const { tally, inboxUse } of reconciled) {
+    const surplus = tally.unknown.get('tooMany')
+    if (surplus === undefined) continue
+    const recorded = await inboxUse.findRecordedSpan(surplus.from, now)
+    if (recorded.from <= surplus.to) first = Math.min(first, Math.max(surplus.from, recorded.from))
+  }
+  return first
+}
+
+/** One hour may have no handled event to show that a version of a function writes records, so the runs pass that proof on. */
+function updateLastRecorded(
+  { outbox, clock }: VerifyContext,
+  last: Checkpoint,
+  { reconciled }: Findings,
+): Checkpoint['lastRecorded'] {
+  const all = { ...last.lastRecorded }
+  for (const { subscription, inboxUse } of reconciled)
+    all[subscription.queueArn] = inboxUse.listLastRecorded()
+  const keptSince = clock.now() - (parseRetention(outbox.environment) ?? 0)
+  return Object.fromEntries(
+    Object.entries(all)
+      .map(([queueArn, times]) => [queueArn, times.filter((at) => at >= keptSince)] as const)
+      .filter(([, times]) => times.length > 0),
+  )
+}
+
+function describeOverflow({ until }: Checkpoint, { counts }: OpenEvents): string {
+  const consumers = [...counts].sort(([, a], [, b]) => b - a).map(([name, count]) => `${name} has ${count}`)
+  return `Too many events are open, so the next run starts at ${isoTime(until)} again: ${consumers.join(', ')}. Let the waiting events be handled, redrive or drop the dead ones, and resend the missing ones.`
+}
+
+/** `verify --resend` may not send these, because it cannot prove their loss any more. */
+function describeEarlierLosses(losses: readonly EarlierLoss[]): string[] {
+  return [...groupBy(losses, ({ consumer }) => consumer)].flatMap(([consumer, own]) => [
+    `${consumer} still has no trace of ${plural(own.length, 'event')} that an earlier run found missing. If --resend does not list one, and no other code has handled it, send it with its command:`,
+    ...own
+      .slice(0, MAX_LISTED)
+      .map(
+        ({ event }) =>
+          `  ${outboxCommand(`replay --to ${shellWord(consumer)} --subscribed --aggregate ${aggregateWord(event)} --event ${shellWord(event.eventId)}`)}`,
+      ),
+  ])
+}
+
+/** Names no aggregate, because it may have been erased. */
+function describeGone(events: readonly OpenEvent[]): string[] {
+  if (events.length === 0) return []
+  const lost = events.filter(({ missedBy }) => missedBy.length > 0).slice(0, MAX_LISTED)
+  return [
+    `The check gives up ${plural(events.length, 'open event')} whose row was archived or erased.`,
+    ...lost.map(({ eventId, missedBy }) => `  ${missedBy.join(', ')} missed ${eventId}`),
+  ]
+}

@@ -1,0 +1,160 @@
+// Decides which events the next hourly run must check again. This file reads nothing.
+//
+// An event is *open* while a consumer misses it, or may still turn out to miss it: the event waits, is held, or is a dead
+// letter. Every other event is *settled*, and is never read again.
+//
+// A later run can lack the proof that an earlier run had, for example because the queue has become busy. So a missing event
+// stays missing until the consumer has a trace of it, or no longer wants it.
+
+import { aggregateKey, type RowIdentity } from '../../lib/store/row.js'
+import type { CheckedConsumer } from '../commands/verify/checked-consumers.js'
+import type { ClassifiedEvent } from '../commands/verify/consumer-snapshot.js'
+import type { UnknownCode } from '../commands/verify/unknown-reasons.js'
+import { wasDue } from '../commands/verify/verdict.js'
+import { type Checkpoint, MAX_OPEN_EVENTS, type OpenEvent, takeStorable } from './checkpoint.js'
+
+/**
+ * An `optional` event is checked again only if the checkpoint has room. A function that records nothing may begin to, but
+ * while an app is being moved, old code handles all events without a record.
+ */
+type State = 'missing' | 'open' | 'optional' | 'settled'
+
+const STATE_OF_UNKNOWN: Readonly<Record<UnknownCode, State>> = {
+  otherReader: 'missing',
+  queued: 'open',
+  paused: 'open',
+  undelivered: 'open',
+  subscriberBehind: 'open',
+  heldWithoutMessage: 'open',
+  deadLettersUnread: 'open',
+  effectRunning: 'open',
+  effectUnfinished: 'open',
+  inboxUnread: 'open',
+  formerSource: 'open',
+  deploying: 'open',
+  noRecords: 'optional',
+  // These have no result yet, so `hourly-run.ts` keeps the checkpoint before them.
+  tooMany: 'settled',
+  noInbox: 'settled',
+  bareEvent: 'settled',
+  inboxExpired: 'settled',
+  deadLettersExpired: 'settled',
+  inboxChanged: 'settled',
+  otherRegion: 'settled',
+  versionsRestarted: 'settled',
+  filterUnclear: 'settled',
+  noDeployedRule: 'settled',
+  handlersUnknown: 'settled',
+}
+
+/** An event that an earlier run found missing, and about which this run cannot tell. */
+export interface EarlierLoss {
+  readonly consumer: string
+  readonly event: OpenEvent
+}
+
+export function identify(event: RowIdentity): string {
+  return `${aggregateKey(event)}#${event.eventId}`
+}
+
+/** Collects one run's results. Its memory has a limit, however many events there are. */
+export class OpenEvents {
+  readonly earlierLosses: EarlierLoss[] = []
+  /** How many open events each consumer has. */
+  readonly counts: Map<string, number> = new Map()
+  readonly #previous: ReadonlyMap<string, OpenEvent>
+  readonly #open: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
+  readonly #missing: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
+  readonly #optional: FirstEvents = new FirstEvents((a, b) => b.publishedAt - a.publishedAt)
+
+  constructor(previous: readonly OpenEvent[]) {
+    this.#previous = new Map(previous.map((event) => [identify(event), event]))
+  }
+
+  addResult(checked: CheckedConsumer, result: ClassifiedEvent): void {
+    if (result.verdict.kind === 'handled') return
+    const { aggregateType, aggregateId, eventId, publishedAt } = result.event
+    const event = { aggregateType, aggregateId, eventId, publishedAt, missedBy: [] }
+    const { consumer } = checked
+    const state = readState(checked, result)
+    if (state === 'missing') this.#add(consumer.name, { ...event, missedBy: [consumer.name] })
+    else if (this.#staysMissing(checked, result)) this.#addEarlierLoss(consumer.name, event)
+    else if (state === 'open') this.#add(consumer.name, event)
+    else if (state === 'optional') this.#optional.add(event)
+  }
+
+  /** Keeps an event of the last checkpoint as it was, for the consumers that this run could not check. */
+  carryOver(event: OpenEvent, isUnchecked: (consumer: string) => boolean): void {
+    this.#open.add({ ...event, missedBy: [] })
+    for (const name of event.missedBy.filter(isUnchecked)) this.#addEarlierLoss(name, event)
+  }
+
+  /** The checkpoint stops at the first open event that does not fit. @param checkedUntil how far it may move */
+  toCheckpoint(checkedUntil: number): Pick<Checkpoint, 'until' | 'open'> {
+    const missing = this.#missing.list()
+    const required = this.#open.list().filter(({ publishedAt }) => publishedAt < checkedUntil)
+    // Missing events come first, because reading their time again may not prove the loss again.
+    const ranked = new Map<string, OpenEvent>()
+    for (const event of [...missing, ...required, ...this.#optional.list()])
+      if (!ranked.has(identify(event))) ranked.set(identify(event), event)
+    const open = takeStorable([...ranked.values()])
+    const stored = new Set(open.map(identify))
+    return {
+      until: required.find((event) => !stored.has(identify(event)))?.publishedAt ?? checkedUntil,
+      open,
+    }
+  }
+
+  /** The periods have the consumer's former names, so a rename repairs nothing. */
+  #staysMissing({ consumer, subscription }: CheckedConsumer, { event, verdict }: ClassifiedEvent): boolean {
+    if (verdict.kind !== 'unknown' && verdict.kind !== 'earlier') return false
+    const missedBy = this.#previous.get(identify(event))?.missedBy ?? []
+    return missedBy.some((missed) => [consumer, ...subscription.periods].some(({ name }) => name === missed))
+  }
+
+  #addEarlierLoss(consumer: string, event: OpenEvent): void {
+    this.earlierLosses.push({ consumer, event })
+    this.#add(consumer, { ...event, missedBy: [consumer] })
+  }
+
+  #add(consumer: string, event: OpenEvent): void {
+    this.counts.set(consumer, (this.counts.get(consumer) ?? 0) + 1)
+    this.#open.add(event)
+    if (event.missedBy.length > 0) this.#missing.add(event)
+  }
+}
+
+function readState(
+  { consumer: { inbox } }: CheckedConsumer,
+  { verdict, expectation }: ClassifiedEvent,
+): State {
+  if (verdict.kind === 'outstanding') return 'missing'
+  if (verdict.kind === 'unknown') return STATE_OF_UNKNOWN[verdict.reason.code]
+  if (verdict.kind !== 'dead' && verdict.kind !== 'held') return 'settled'
+  // A purge can still lose this event. That matters only if a later run could prove the loss.
+  const mayBeDue =
+    expectation.kind === 'maybe' ? STATE_OF_UNKNOWN[expectation.reason] === 'open' : wasDue(expectation)
+  return inbox !== undefined && mayBeDue ? 'open' : 'settled'
+}
+
+/** Keeps the events that come first in an order: one more than a checkpoint can hold. */
+class FirstEvents {
+  #events: Map<string, OpenEvent> = new Map()
+  readonly #compare: (a: OpenEvent, b: OpenEvent) => number
+
+  constructor(compare: (a: OpenEvent, b: OpenEvent) => number) {
+    this.#compare = compare
+  }
+
+  add(event: OpenEvent): void {
+    const id = identify(event)
+    const missedBy = new Set([...(this.#events.get(id)?.missedBy ?? []), ...event.missedBy])
+    this.#events.set(id, { ...event, missedBy: [...missedBy] })
+    if (this.#events.size > 2 * MAX_OPEN_EVENTS)
+      this.#events = new Map(this.list().map((one) => [identify(one), one]))
+  }
+
+  list(): OpenEvent[] {
+    return [...this.#events.values()].sort(this.#compare).slice(0, MAX_OPEN_EVENTS + 1)
+  }
+}
