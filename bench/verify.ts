@@ -15,11 +15,14 @@ import { LocalCloud } from '../local/cloud/index.js'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { SOURCE } from './shared/environment.js'
 import { LATENCY, serveTable } from './verify/generated-table.js'
+import { measureHourlyCheck } from './verify/hourly-check.js'
 
 const SIZES = [
   { events: 36_000, rounds: 3 },
   { events: 360_000, rounds: 1 },
 ]
+/** An hour at 100 and at 1,000 events a second. */
+const HOURS = [360_000, 3_600_000]
 const TINY = [{ events: 360, rounds: 1 }]
 const [COMMAND, READER] = ['verify-command', 'read-rows-and-records']
 
@@ -40,13 +43,14 @@ interface Measured {
   readonly megabytes: number
 }
 
-/** Compares `outbox verify` for one consumer with a program that only reads the same rows and records. */
+/** Compares `outbox verify` for one consumer with a program that only reads the same rows and records, and runs the hourly check. */
 export async function verify({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   await mkdir(BUILD, { recursive: true })
   const folder = await mkdtemp(join(BUILD, 'verify-'))
   let cloud: LocalCloud | undefined
   try {
-    cloud = await LocalCloud.start({ assembly: synth(join(folder, 'assembly')) })
+    const { assembly, outboxName } = synth(join(folder, 'assembly'))
+    cloud = await LocalCloud.start({ assembly })
     await cloud.quiet()
     const publishedAt = cloud.clock.now() + 1
     await build({
@@ -67,6 +71,10 @@ export async function verify({ log, isTiny }: BenchRun): Promise<readonly Figure
       log(`Verifying ${events} events at ${LATENCY} ms a call …`)
       figures.push(...(await compare({ folder, cloud, publishedAt, events }, rounds)))
     }
+    for (const events of isTiny ? [360] : HOURS) {
+      log(`Running the hourly check over ${events} events …`)
+      figures.push(...(await measureHourlyCheck({ cloud, outboxName, publishedAt, events })))
+    }
     return figures
   } finally {
     await cloud?.stop()
@@ -74,7 +82,7 @@ export async function verify({ log, isTiny }: BenchRun): Promise<readonly Figure
   }
 }
 
-function synth(outdir: string): string {
+function synth(outdir: string): { assembly: string; outboxName: string } {
   const app = new App({ outdir })
   const stack = new Stack(app, 'Shop')
   const outbox = new TransactionalOutbox(stack, 'Outbox', { source: SOURCE, archive: true })
@@ -92,7 +100,7 @@ function synth(outdir: string): string {
   const { directory } = app.synth()
   if (CDK_VALIDATION === undefined) delete process.env['CDK_VALIDATION']
   else process.env['CDK_VALIDATION'] = CDK_VALIDATION
-  return directory
+  return { assembly: directory, outboxName: outbox.outboxName }
 }
 
 async function compare(setting: Setting, rounds: number): Promise<Figure[]> {
@@ -116,17 +124,10 @@ async function compare(setting: Setting, rounds: number): Promise<Figure[]> {
 
 /** The time is that of the whole process. */
 async function measure(program: string, setting: Setting): Promise<Measured> {
-  const { folder, cloud, publishedAt, events } = setting
-  const { endpoint, counts, stop } = await serveTable(setting)
+  const { folder, publishedAt, events } = setting
+  const { variables, counts, stop } = await serveTable(setting)
   const flags = ['--stack', 'Shop', '--until', new Date(publishedAt + 1).toISOString(), '--json']
-  const { accessKeyId, secretAccessKey } = cloud.clientConfig.credentials
-  const env = {
-    ...process.env,
-    AWS_ENDPOINT_URL: endpoint,
-    AWS_REGION: cloud.region,
-    AWS_ACCESS_KEY_ID: accessKeyId,
-    AWS_SECRET_ACCESS_KEY: secretAccessKey,
-  }
+  const env = { ...process.env, ...variables }
   const start = performance.now()
   const { stdout } = await promisify(execFile)(process.execPath, [join(folder, `${program}.js`), ...flags], {
     env,

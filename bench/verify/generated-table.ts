@@ -10,7 +10,8 @@ import { INBOX_ATTRIBUTE } from '../../lib/consumer/inbox/inbox-store.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
 import { UNPUBLISHED_OWNERS } from '../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX } from '../../lib/store/layout.js'
-import { newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
+import { fenceTime, newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
+import type { LocalCloud } from '../../local/cloud/index.js'
 import { SOURCE } from '../shared/environment.js'
 import { sampleEvent } from '../shared/rows.js'
 
@@ -27,14 +28,17 @@ interface Page {
 
 interface GeneratedTable {
   readonly events: number
-  /** Of every event. Milliseconds since the epoch. */
+  /** Of the first event. Milliseconds since the epoch. */
   readonly publishedAt: number
+  /** The events are spread evenly over this time. @default 0 */
+  readonly spanMs?: number
   /** It answers every other call. */
-  readonly cloud: { readonly endpoint: string; readonly region: string }
+  readonly cloud: Pick<LocalCloud, 'endpoint' | 'region' | 'clientConfig'>
 }
 
 interface Served {
-  readonly endpoint: string
+  /** They lead a process's SDK to this table. */
+  readonly variables: Readonly<Record<string, string>>
   readonly counts: { calls: number; rows: number; records: number; readUnits: number }
   readonly stop: () => void
 }
@@ -55,6 +59,8 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
       counts.readUnits += countReadUnits(page.Items, false)
       return page
     }
+    // No checkpoint is stored, so each hourly run reads all events.
+    if (target.endsWith('.PutItem')) return {}
     if (!target.endsWith('.BatchGetItem')) return undefined
     const { RequestItems = {} }: BatchGetItemInput = JSON.parse(body.toString())
     const items = Object.entries(RequestItems).map(([name, { Keys = [], ConsistentRead = false }]) => {
@@ -83,8 +89,15 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
     })
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
+  const { accessKeyId, secretAccessKey } = table.cloud.clientConfig.credentials
   return {
-    endpoint: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    variables: {
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_ENDPOINT_URL: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+      AWS_REGION: table.cloud.region,
+      AWS_ACCESS_KEY_ID: accessKeyId,
+      AWS_SECRET_ACCESS_KEY: secretAccessKey,
+    },
     counts,
     stop: () => server.close().closeAllConnections(),
   }
@@ -108,27 +121,46 @@ function scanPage(table: GeneratedTable, input: QueryInput): Page {
 
 /** The events take turns in the shards, and each has an aggregate of its own. */
 function indexPage(
-  { events, publishedAt }: GeneratedTable,
+  table: GeneratedTable,
   { ExpressionAttributeValues: values = {}, ExclusiveStartKey: after, Limit = 0 }: QueryInput,
 ): Page {
   const shard = values[':shard']?.S ?? ''
   if (UNPUBLISHED_OWNERS.some((owner) => shard.startsWith(owner))) return { Items: [] }
-  const due = newFence(publishedAt + RETENTION)
-  if (due < (values[':from']?.S ?? due) || due > (values[':before']?.S ?? due)) return { Items: [] }
-  const first = after ? Number(after['sk']?.S?.slice(-12)) + SHARD_COUNT : Number(shard.slice(-2))
+  const [from, before] = [values[':from']?.S, values[':before']?.S]
+  const start = from === undefined ? 0 : countDueBefore(table, fenceTime(from))
+  const end = before === undefined ? table.events : countDueBefore(table, fenceTime(before))
+  const offset = Number(shard.slice(-2))
+  const first = after
+    ? numberOf(after) + SHARD_COUNT
+    : offset + Math.ceil((start - offset) / SHARD_COUNT) * SHARD_COUNT
   const Items: Item[] = []
-  for (let number = first; number < events && Items.length < Limit; number += SHARD_COUNT)
+  for (let number = first; number < end && Items.length < Limit; number += SHARD_COUNT)
     Items.push({
       pk: { S: `${PARTITION_PREFIX}Sample#${number}` },
       sk: { S: `0192f0c4-7c1e-7a3b-8000-${String(number).padStart(12, '0')}` },
       [ATTRIBUTE.shard]: { S: shard },
-      [ATTRIBUTE.due]: { S: due },
+      [ATTRIBUTE.due]: { S: newFence(publicationOf(table, number) + RETENTION) },
     })
   return { Items, LastEvaluatedKey: Items.length === Limit ? Items.at(-1) : undefined }
 }
 
+function numberOf(key: Item): number {
+  return Number(key['sk']?.S?.slice(-12))
+}
+
+function publicationOf({ events, publishedAt, spanMs = 0 }: GeneratedTable, number: number): number {
+  return publishedAt + Math.floor((number * spanMs) / events)
+}
+
+function countDueBefore({ events, publishedAt, spanMs = 0 }: GeneratedTable, time: number): number {
+  const elapsed = time - RETENTION - publishedAt
+  return elapsed <= 0 ? 0 : Math.min(events, Math.ceil((elapsed * events) / spanMs))
+}
+
 /** Copies one row of the real write path, with each key's IDs. */
-function rowMaker({ publishedAt, cloud: { region } }: GeneratedTable): (key: Item) => Item {
+function rowMaker(table: GeneratedTable): (key: Item) => Item {
+  const { publishedAt } = table
+  const { region } = table.cloud
   const event = sampleEvent(0, 'AGGREGATE')
   const origin = {
     keys: DEFAULT_KEYS,
@@ -140,7 +172,6 @@ function rowMaker({ publishedAt, cloud: { region } }: GeneratedTable): (key: Ite
   const row: Record<string, string> = {
     ...newRow(event, { eventIndex: 0, eventCount: 1 }, origin),
     [ATTRIBUTE.status]: 'PUBLISHED',
-    [ATTRIBUTE.publishedAt]: new Date(publishedAt).toISOString(),
     [ATTRIBUTE.shard]: shardKey(OWNER.archive, region, '00'),
   }
   const item = Object.fromEntries(Object.entries(row).map(([name, S]) => [name, { S }]))
@@ -148,6 +179,7 @@ function rowMaker({ publishedAt, cloud: { region } }: GeneratedTable): (key: Ite
     const detail = String(row[ATTRIBUTE.detail])
       .replace(event.eventId, String(key['sk']?.S))
       .replace(event.aggregateId, String(key['pk']?.S?.split('#')[2]))
-    return { ...item, ...key, [ATTRIBUTE.detail]: { S: detail } }
+    const time = new Date(publicationOf(table, numberOf(key))).toISOString()
+    return { ...item, ...key, [ATTRIBUTE.detail]: { S: detail }, [ATTRIBUTE.publishedAt]: { S: time } }
   }
 }
