@@ -1,6 +1,13 @@
 import type { ComparisonOperator, IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 
+/** How an `outbox` command reaches what an alarm is about. */
+export interface CommandTarget {
+  readonly flags: string
+  /** False if the flags name only the stack of a consumer that knows no outbox. */
+  readonly namesOutbox: boolean
+}
+
 /** The definition that an alarm is created from. */
 export interface AlarmPlan {
   /** One sentence for the person on call. */
@@ -8,7 +15,7 @@ export interface AlarmPlan {
   /** The `outbox` command to run first, without the flags that name the outbox. @default 'doctor' */
   readonly command?: string
   /** What to do after the fix, in full sentences. */
-  readonly lastStep?: string
+  readonly lastStep?: string | ((target: CommandTarget) => string)
   /** The function whose log explains the alarm. @default - a consumer's handler */
   readonly logOf?: IFunction
   /** How far back to read that log. @default '1h' */

@@ -12,7 +12,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import type { ConsumerSubscriber } from '../consumer/subscriber.js'
 import { seconds } from '../synth/validation.js'
 import { OUTBOX_INDEX } from '../table/table.js'
-import type { AlarmPlan } from './alarm-plan.js'
+import type { AlarmPlan, CommandTarget } from './alarm-plan.js'
 import { queueDepth, sumOf, type TableDimensions, tableMetric } from './metrics.js'
 import type { MonitoredConsumer, MonitoredOutbox, MonitoringSettings } from './monitoring-props.js'
 import { keptDeadLettersAlarm } from './retry-alarms.js'
@@ -273,6 +273,7 @@ export function consumerAlarms(
     },
     consumerUndelivered: {
       meaning: `EventBridge could not put events into the queue of the consumer ${consumerName}.`,
+      lastStep: (target) => adviseRecover(consumer, target),
       metric: undelivered(consumer),
     },
     consumerStalled: stalledAlarm(consumer),
@@ -283,6 +284,18 @@ export function consumerAlarms(
       givesWay: 'newDeadLetters',
     },
   }
+}
+
+/** A subscriber's records have no payload, so `recover` needs the outbox's table for them. */
+function adviseRecover(
+  { consumerName, subscriber }: MonitoredConsumer,
+  { flags, namesOutbox }: CommandTarget,
+): string {
+  const recover =
+    namesOutbox || subscriber === undefined
+      ? `\`npx outbox recover ${consumerName} ${flags}\``
+      : `\`outbox recover ${consumerName}\` with the publisher's stack`
+  return `A new consumer's first events can be undelivered, with nothing to fix. To send the events, run ${recover}.`
 }
 
 /** Longer than the keeper or a command hides letters, so that each period's maximum counts all of them. */

@@ -8,7 +8,7 @@ import { functionOf } from '../function.js'
 import { finalProperty } from '../synth/final-values.js'
 import { once, oncePerStage } from '../synth/finished-app.js'
 import { resourcesIn } from '../synth/resource-type.js'
-import type { AlarmPlan } from './alarm-plan.js'
+import type { AlarmPlan, CommandTarget } from './alarm-plan.js'
 import { OutboxMetrics } from './metrics.js'
 
 /** Each alarm's name is the anchor of its section. `outbox doctor` knows our alarms by this link at the very end. */
@@ -35,7 +35,6 @@ export function describeAlarm(
   plan: AlarmPlan,
 ): string {
   const { meaning, command = 'doctor', logOf = owner.handler, logSince = '1h', outcome } = plan
-  const lastStep = plan.lastStep === undefined ? '' : `${plan.lastStep} `
   const fn = logOf && functionOf(logOf)
   const filter =
     outcome === undefined
@@ -43,8 +42,11 @@ export function describeAlarm(
       : `To see the events, add \`--filter-pattern '{ $.outcome = "${outcome}" }'\`. `
   return Lazy.uncachedString({
     produce: () => {
+      const target = findTarget(owner.outbox(), alarm())
+      const step = typeof plan.lastStep === 'function' ? plan.lastStep(target) : plan.lastStep
+      const lastStep = step === undefined ? '' : `${step} `
       const text = (log: string): string =>
-        `${meaning} Run \`npx outbox ${command} ${outboxFlags(owner.outbox())}\`. ${log}${lastStep}${RUNBOOK}#${anchor}`
+        `${meaning} Run \`npx outbox ${command} ${target.flags}\`. ${log}${lastStep}${RUNBOOK}#${anchor}`
       if (fn === undefined) return text('')
       const withLog = (group: string): string =>
         text(`Log: \`aws logs tail ${group} --since ${logSince}\`. ${filter}`)
@@ -56,12 +58,14 @@ export function describeAlarm(
 }
 
 /** Plain text only, because a reference to the outbox's stack could need an export. The commands search nested stacks. */
-function outboxFlags(outbox: OutboxMetrics | undefined): string {
-  if (outbox === undefined) return "--stack <the outbox's stack>"
-  const stack = rootStackOf(outbox)
-  const flag = `--stack ${Token.isUnresolved(stack.stackName) ? '<stack>' : stack.stackName}`
+function findTarget(outbox: OutboxMetrics | undefined, alarm: CfnResource): CommandTarget {
+  const stack = rootStackOf(outbox ?? alarm)
+  const name = Token.isUnresolved(stack.stackName) ? '<stack>' : stack.stackName
+  // The commands of every release read `--stack Name` as the outbox's stack, and would no longer find this consumer
+  // from its publisher's. They skip the form with `=`.
+  if (outbox === undefined) return { flags: `--stack=${name}`, namesOutbox: false }
   const isAlone = outboxesNear(outbox).every((other) => other === outbox || rootStackOf(other) !== stack)
-  return isAlone ? flag : `${flag} --outbox ${outbox.outboxName}`
+  return { flags: `--stack ${name}${isAlone ? '' : ` --outbox ${outbox.outboxName}`}`, namesOutbox: true }
 }
 
 const outboxesNear = oncePerStage((all) => all.filter((construct) => construct instanceof OutboxMetrics))

@@ -34,7 +34,7 @@ describe.each([...alarms])('the alarm %s', (name, { AlarmDescription: descriptio
   it('has a description with one sentence, a command, and a link to its section', () => {
     const text = descriptionText(description)
     expect(text).toMatch(
-      /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A good run [^`]+`[^`]+`\. )?docs\S+$/,
+      /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A (good run|new consumer's) [^`]+`[^`]+`\. )?docs\S+$/,
     )
     expect(text.endsWith(` docs/operations.md#${name}`)).toBe(true)
     expect(text.includes('Log: ')).toBe(/^(consumer|keeper|subscriber|events|verify)-/.test(name))

@@ -5,6 +5,7 @@ import type { FunctionProps } from 'aws-cdk-lib/aws-lambda'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { Alarms } from '../../../cli/commands/shared/aws/alarms.js'
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf, descriptionText } from '../../support/cdk/monitored-stack.js'
@@ -71,6 +72,7 @@ describe("a consumer alarm's log", () => {
       handler: handlerFunction(stack, 'Handler', { logGroup }),
     })
     expect(descriptionOf(stack)).toMatch(/^[^`]+`npx outbox list [^`]+`\. docs\S+$/)
+    expect(descriptionOf(stack, 'consumer-undelivered').length).toBeLessThanOrEqual(1024)
   })
 })
 
@@ -86,7 +88,33 @@ describe("a consumer alarm's command", () => {
     )
   })
 
-  it('leaves the stack open if the consumer knows only a bus', () => {
-    expect(descriptionOf(setUpDefinedConsumer(shipping).stack)).toContain("--stack <the outbox's stack>`")
+  it("names the consumer's own stack if it knows only a bus", () => {
+    expect(descriptionOf(setUpDefinedConsumer(shipping).stack)).toContain('--consumer Shipping --stack=Shop`')
+  })
+
+  it('still lets a publisher in another stack find such a consumer by its alarm', () => {
+    const AlarmName = 'Shipping-consumer-stalled'
+    const AlarmDescription = descriptionOf(setUpDefinedConsumer(shipping).stack, 'consumer-stalled')
+    expect(new Alarms([{ AlarmName, AlarmDescription }], []).ofOtherQueues([], ['Publisher'])).toEqual([
+      AlarmName,
+    ])
+  })
+})
+
+describe('the description of consumer-undelivered', () => {
+  it('says that a new consumer can cause it, and how to send the events', () => {
+    expect(descriptionOf(setUpDefinedConsumer(shipping).stack, 'consumer-undelivered')).toMatch(
+      /new consumer's first events.*`npx outbox recover Shipping --stack=Shop`/,
+    )
+  })
+
+  it("asks for the publisher's stack if a subscriber knows no outbox", () => {
+    const { stack } = setUpDefinedConsumer(shipping, (stack) => ({
+      eventBus: undefined,
+      customEventBus: new TransactionalOutbox(stack, 'Outbox', { customEventBus: true }).customEventBus,
+    }))
+    expect(descriptionOf(stack, 'consumer-undelivered')).toContain(
+      "`outbox recover Shipping` with the publisher's stack",
+    )
   })
 })

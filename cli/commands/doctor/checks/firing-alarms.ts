@@ -31,6 +31,6 @@ export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, '
 
 /** An alarm's command ends with `--stack`, which can be a placeholder, and lacks flags such as `--region`. */
 function retargetCommand(quoted: string): string {
-  const words = /^`npx outbox (.+?) --stack /.exec(quoted)?.[1]
+  const words = /^`npx outbox (.+?) --stack[ =]/.exec(quoted)?.[1]
   return words === undefined ? quoted : `\`npx ${outboxCommand(words)}\``
 }

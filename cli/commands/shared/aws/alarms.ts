@@ -33,7 +33,7 @@ export function hasStalledAlarm(notices: readonly Notice[] = []): boolean {
   return notices.some(({ alarm }) => alarm.endsWith(`-${STALLED}`))
 }
 
-/** How an alarm's description names its outbox. */
+/** How an alarm's description names its outbox. `--stack=Name` must not match: that is a consumer's own stack. */
 const OUTBOX_FLAGS = /--stack ([\w-]+)(?: --outbox ([^`]+))?/
 
 const PAGE_SIZE = 100
