@@ -8,6 +8,7 @@ import { queueAttributes } from '../../shared/aws/queues.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
 import type { DoctorContext } from '../context.js'
+import { findDelayCauses } from './delay-causes.js'
 
 /** The states of a replica that is replicating or about to start. */
 const ALIVE: ReadonlySet<ReplicaStatus> = new Set(['ACTIVE', 'CREATING', 'UPDATING'])
@@ -69,20 +70,22 @@ const LATE = 5 * 60
 
 export const oldPending: Check = {
   name: 'pending events',
-  run: async ({ backlog, clock }) => {
-    const counted = await backlog()
-    const { pending } = counted
-    const waits = measureWaits(counted, clock.now())
-    const [age, overdue] = [
-      Math.round((waits.pending ?? 0) / 1_000),
-      Math.round((waits.overdue ?? 0) / 1_000),
-    ]
-    const late = (what: string, status: string): Answer =>
-      problem(what, `docs/operations.md#oldest-pending-age; ${inlineCommand(`list --status ${status}`)}`)
-    if (age >= LATE)
-      return late(`${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`, 'pending')
-    if (overdue >= LATE) return late(`A scheduled event is ${ageText(overdue)} overdue`, 'scheduled')
-    return ok(`${pending}, none older than ${ageText(LATE)}`)
+  run: async (context) => {
+    const backlog = await context.backlog()
+    const { pending } = backlog
+    const waits = measureWaits(backlog, context.clock.now())
+    const age = Math.round((waits.longest ?? 0) / 1_000)
+    if (age < LATE) return ok(`${pending}, none older than ${ageText(LATE)}`)
+    const [status, what] =
+      waits.longest === waits.pending
+        ? ['pending', `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`]
+        : ['scheduled', `A scheduled event is ${ageText(age)} overdue`]
+    const fix = `docs/operations.md#oldest-pending-age; ${inlineCommand(`list --status ${status}`)}`
+    // The events are late even if the metrics cannot be read.
+    const causes = await findDelayCauses(context).catch(() => undefined)
+    return causes === undefined
+      ? problem(what, fix)
+      : problem(`${what}. ${causes.text}`, `docs/operations.md#${causes.section}; ${fix}`)
   },
 }
 
