@@ -1,0 +1,143 @@
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { CloudWatchClient, DescribeAlarmsCommand, type MetricAlarm } from '@aws-sdk/client-cloudwatch'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { SQSClient } from '@aws-sdk/client-sqs'
+import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { build } from 'esbuild'
+import { defineConsumer, Outbox } from 'serverless-outbox'
+import {
+  type MonitoringProps,
+  OutboxConsumer,
+  TransactionalOutbox,
+  type TransactionalOutboxProps,
+} from 'serverless-outbox/cdk'
+import { onTestFinished, vi } from 'vitest'
+import { systemClock } from '../../../lib/util/clock.js'
+import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
+import { runCli } from '../../support/cli/run-cli.js'
+import { thingHappened } from '../../support/events.js'
+
+const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'transaction' })
+
+const HANDLER = `
+  import { createConsumer, defineConsumer, PermanentError } from '../../../lib/index.js'
+  import { thingHappened } from '../../support/events.js'
+  const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'transaction' })
+  export const handler = createConsumer(mail, {
+    [thingHappened.type]: ({ data }) => {
+      if (data.text === 'crashes') process.exit(1)
+      if (data.text === 'dies') throw new PermanentError('AddressRejected')
+      if (data.text === 'fails') throw new Error('down')
+    },
+  })`
+
+export interface ShopOptions {
+  readonly props?: (stack: Stack) => TransactionalOutboxProps
+  /** Adds the consumer `Mail` to the outbox, or to a stack `Mailing` that knows only the bus. */
+  readonly consumer?: 'added' | 'standalone'
+}
+
+export type Shop = Awaited<ReturnType<typeof setUpShop>>
+
+function synthesise(
+  folder: string,
+  alarms: MonitoringProps['alarms'],
+  { props, consumer }: ShopOptions,
+): string {
+  const app = new App({ outdir: join(folder, 'assembly'), context: { 'aws:cdk:enable-path-metadata': true } })
+  const env = { region: 'us-east-1' }
+  const shop = new Stack(app, 'Shop', { env })
+  const monitoring = (stack: Stack) => ({ alarms, topic: new Topic(stack, 'Pager') })
+  const handler = (stack: Stack) =>
+    new LambdaFunction(stack, 'Handler', {
+      runtime: Runtime.NODEJS_24_X,
+      handler: 'index.handler',
+      code: Code.fromAsset(join(folder, 'code')),
+      timeout: Duration.seconds(30),
+    })
+  const outbox = new TransactionalOutbox(shop, 'Outbox', {
+    source: 'shop',
+    monitoring: monitoring(shop),
+    ...props?.(shop),
+  })
+  if (consumer === 'added') outbox.addConsumer(mail, { handler: handler(shop) })
+  if (consumer === 'standalone') {
+    const own = new Stack(app, 'Mailing', { env })
+    new OutboxConsumer(own, 'Mail', mail, {
+      eventBus: outbox.eventBus,
+      source: 'shop',
+      handler: handler(own),
+      monitoring: monitoring(own),
+    })
+  }
+  return app.synth().directory
+}
+
+/** Deploys an outbox with the essential alarms and their default thresholds, for one test. */
+export async function setUpShop(options: ShopOptions) {
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-essential-'))
+  const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
+  if (options.consumer !== undefined)
+    await build({ stdin, outfile: join(folder, 'code', 'index.cjs'), bundle: true, platform: 'node' })
+  const cloud = await startEnforcedCloud({
+    assembly: synthesise(folder, 'essential', options),
+    streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
+  })
+  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
+  const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
+  const cloudWatch = new CloudWatchClient(cloud.clientConfig)
+  const queues = new SQSClient(cloud.clientConfig)
+  onTestFinished(async () => {
+    await cloud.stop()
+    now.mockRestore()
+    vi.unstubAllEnvs()
+    for (const client of [documents, cloudWatch, queues]) client.destroy()
+    await rm(folder, { recursive: true })
+  })
+  const tableName = cloud.physicalId('Shop/Outbox/Table')
+  const outbox = new Outbox({ tableName, source: 'shop', client: documents })
+  /** By the last part of their names. */
+  const alarms = async (): Promise<Map<string, MetricAlarm>> => {
+    const { MetricAlarms = [] } = await cloudWatch.send(new DescribeAlarmsCommand({ MaxRecords: 100 }))
+    return new Map(
+      MetricAlarms.map((alarm) => [alarm.AlarmName?.replace(/^.*[0-9A-F]{8}-/, '') ?? '', alarm]),
+    )
+  }
+  await cloud.clock.advance('2m')
+  return {
+    cloud,
+    documents,
+    queues,
+    tableName,
+    alarms,
+    /** The alarms that are on, and notify the topic. */
+    paging: async () =>
+      [...(await alarms())]
+        .filter(([, { StateValue, AlarmActions }]) => StateValue === 'ALARM' && AlarmActions?.length === 1)
+        .map(([name]) => name),
+    publish: async (text: string, delaySeconds?: number) => {
+      const availableAt =
+        delaySeconds === undefined ? undefined : new Date(cloud.clock.now() + delaySeconds * 1_000)
+      // A retried event's age comes from its ID, which must therefore have the cloud's time.
+      const time = cloud.clock.now()
+      const date = vi.spyOn(Date, 'now').mockReturnValue(time)
+      const event = thingHappened.create({ aggregateId: text, data: { text }, availableAt })
+      date.mockRestore()
+      await outbox.transact((tx) => tx.publish(event))
+      return event
+    },
+    run: (command: string) =>
+      runCli(
+        [...command.split(' '), '--endpoint-url', cloud.endpoint, '--region', cloud.region],
+        async () => 'y',
+      ),
+    switchTo: (set: MonitoringProps['alarms']) => cloud.deploy(synthesise(folder, set, options)),
+  }
+}
