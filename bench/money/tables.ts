@@ -1,5 +1,5 @@
 import { totalCalls } from '../shared/meter.js'
-import type { Counts, Load, Rate, StackCounts, Usage } from '../units/counts.js'
+import type { Counts, Load, Rate, StackCounts, TemplateCounts, Usage } from '../units/counts.js'
 import {
   HAND_WRITTEN_SPEEDS,
   LINES,
@@ -45,15 +45,15 @@ function perMillion(usd: number, rate: number): number | undefined {
   return rate === 0 ? undefined : (usd / (rate * MONTH_SECONDS)) * 1e6
 }
 
-function totals({ outbox, handWritten, furtherConsumer }: Counts): CostTable {
-  const further = (rate: Rate | 0): number => {
+function totals({ outbox, handWritten, furtherConsumer, essential }: Counts): CostTable {
+  const further = (rate: Rate | 0, template: TemplateCounts): number => {
     const { event, idleHour, metrics, ...rest } = workload(outbox, rate)
     return monthly({
       ...rest,
       event: event.consumer === undefined ? {} : { consumer: event.consumer },
       idleHour: idleHour.keeper === undefined ? {} : { keeper: idleHour.keeper },
       metrics: { consumer: metrics.consumer ?? 0 },
-      template: furtherConsumer,
+      template,
     })
   }
   const rows = (label: string, usd: (rate: Rate | 0) => number): Row[] => [
@@ -64,7 +64,15 @@ function totals({ outbox, handWritten, furtherConsumer }: Counts): CostTable {
     header: ['USD', 'idle', ...RATE_NAMES],
     rows: [
       ...rows('this outbox', (rate) => monthly(workload(outbox, rate))),
-      ...rows('each further consumer', further),
+      [
+        'this outbox, a month, essential alarms',
+        ...WITH_IDLE.map((rate) => monthly(workload({ ...outbox, template: essential.template }, rate))),
+      ],
+      ...rows('each further consumer', (rate) => further(rate, furtherConsumer)),
+      [
+        'each further consumer, a month, essential alarms',
+        ...WITH_IDLE.map((rate) => further(rate, essential.furtherConsumer)),
+      ],
       ...rows('hand-written', (rate) => monthly(workload(handWritten, rate, HAND_WRITTEN_SPEEDS))),
       ...rows('your own part', (rate) => ownCost(workload(outbox, rate))),
     ],
@@ -128,17 +136,19 @@ function batchSizes({ outbox }: Counts): CostTable {
   }
 }
 
-function fixedCounts({ outbox: { template, metrics }, furtherConsumer: further }: Counts): CostTable {
-  const split = (label: string, of: keyof typeof template): Row => [
+function fixedCounts({ outbox: { template, metrics }, furtherConsumer, essential }: Counts): CostTable {
+  const split = (label: string, of: keyof TemplateCounts, counts = { template, furtherConsumer }): Row => [
     label,
-    template[of] - further[of],
-    further[of],
+    counts.template[of] - counts.furtherConsumer[of],
+    counts.furtherConsumer[of],
   ]
   return {
     header: ['how many', 'the outbox', 'each consumer'],
     rows: [
       split('alarms', 'alarms'),
       split('metrics that the alarms read', 'alarmMetrics'),
+      split('essential alarms', 'alarms', essential),
+      split('metrics that those read', 'alarmMetrics', essential),
       ['custom metrics, idle', metrics.idle.outbox, metrics.idle.consumer],
       ['custom metrics, with events', metrics.busy.outbox, metrics.busy.consumer],
       ['`EventCount` metrics, idle', metrics.idle.mapping, 0],

@@ -74,6 +74,8 @@ export interface Counts {
   readonly handWritten: StackCounts
   /** What a second consumer adds to the template. */
   readonly furtherConsumer: TemplateCounts
+  /** The outbox's template with `alarms: 'essential'`, which changes no other count. */
+  readonly essential: { readonly template: TemplateCounts; readonly furtherConsumer: TemplateCounts }
 }
 
 const FILE = new URL('counts.json', import.meta.url)

@@ -15,9 +15,9 @@ import { DynamoEventSource, SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { defineConsumer } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { type MonitoringProps, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { orderPlaced } from '../handlers/order-placed.js'
-import type { TemplateCounts } from './counts.js'
+import type { Counts, TemplateCounts } from './counts.js'
 
 /** Gives the code of a module in `bench/handlers`, by its name. */
 export type CodeOf = (handler: string) => Code
@@ -32,11 +32,16 @@ export const HANDLERS: readonly string[] = [
 export const CONSUMER_NAME = 'Shipping'
 
 /** The README's stack: an outbox with a topic, a writer with an idempotency key, and a consumer with an inbox. */
-export function outboxStack(app: App, codeOf: CodeOf, consumers: readonly string[] = [CONSUMER_NAME]): Stack {
+export function outboxStack(
+  app: App,
+  codeOf: CodeOf,
+  consumers: readonly string[] = [CONSUMER_NAME],
+  alarms: MonitoringProps['alarms'] = 'all',
+): Stack {
   const stack = new Stack(app, 'Shop')
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'shop.orders',
-    monitoring: { topic: new Topic(stack, 'Alarms') },
+    monitoring: { topic: new Topic(stack, 'Alarms'), alarms },
   })
   outbox.grantReadWrite(appFunction(stack, 'Writer', codeOf('transact-with-key')))
   const table = appTable(stack, 'Shipments', 'expiresAt')
@@ -127,11 +132,20 @@ export function countTemplate(stack: Stack): TemplateCounts {
 }
 
 /** What a second consumer adds to the template `withOne`. */
-export function countFurtherConsumer(codeOf: CodeOf, withOne: TemplateCounts): TemplateCounts {
-  const withTwo = countTemplate(outboxStack(new App(), codeOf, [CONSUMER_NAME, 'Billing']))
+export function countFurtherConsumer(
+  codeOf: CodeOf,
+  withOne: TemplateCounts,
+  alarms?: MonitoringProps['alarms'],
+): TemplateCounts {
+  const withTwo = countTemplate(outboxStack(new App(), codeOf, [CONSUMER_NAME, 'Billing'], alarms))
   return {
     alarms: withTwo.alarms - withOne.alarms,
     alarmMetrics: withTwo.alarmMetrics - withOne.alarmMetrics,
     polledQueues: withTwo.polledQueues - withOne.polledQueues,
   }
+}
+
+export function countEssential(codeOf: CodeOf): Counts['essential'] {
+  const template = countTemplate(outboxStack(new App(), codeOf, [CONSUMER_NAME], 'essential'))
+  return { template, furtherConsumer: countFurtherConsumer(codeOf, template, 'essential') }
 }

@@ -23,6 +23,7 @@ import {
 import {
   CONSUMER_NAME,
   type CodeOf,
+  countEssential,
   countFurtherConsumer,
   countTemplate,
   HANDLERS,
@@ -54,7 +55,12 @@ export async function countStacks({ log, isTiny }: BenchRun): Promise<Omit<Count
     }
     const outbox = await count('outbox', outboxStack)
     const handWritten = await count('hand-written', handWrittenStack)
-    return { outbox, handWritten, furtherConsumer: countFurtherConsumer(codeOf, outbox.template) }
+    return {
+      outbox,
+      handWritten,
+      furtherConsumer: countFurtherConsumer(codeOf, outbox.template),
+      essential: countEssential(codeOf),
+    }
   } finally {
     await rm(folder, { recursive: true })
   }
