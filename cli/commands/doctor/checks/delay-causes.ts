@@ -11,15 +11,15 @@ const LOOK_BACK = 30
 
 interface Cause {
   readonly text: string
-  /** Its heading in the runbook. */
-  readonly section: string
+  /** Its section in the runbook. */
+  readonly link: string
   readonly metrics: readonly Metric[]
 }
 
 /** Describes the recent failures that can delay events, or returns undefined if there were none. @throws the SDK's error */
 export async function findDelayCauses(
   context: DoctorContext,
-): Promise<Pick<Cause, 'text' | 'section'> | undefined> {
+): Promise<Pick<Cause, 'text' | 'link'> | undefined> {
   const { clients, clock } = context
   const causes = await listCauses(context)
   const all = causes.flatMap(({ metrics }) => metrics)
@@ -34,7 +34,7 @@ export async function findDelayCauses(
     metrics.some((metric) => sumValues(values[idOf(metric)] ?? []) > 0),
   )
   const text = `In the last ${LOOK_BACK} minutes, ${seen.map(({ text }) => text).join(', and ')}`
-  return seen[0] && { text, section: seen[0].section }
+  return seen[0] && { text, link: seen[0].link }
 }
 
 /** A cause comes before those that it can explain. */
@@ -52,21 +52,37 @@ async function listCauses({ outbox, functions }: DoctorContext): Promise<Cause[]
       stat: 'Sum',
     }))
   return [
-    { section: 'denied', text: 'EventBridge denied events', metrics: own(METRIC.denied) },
+    { link: 'docs/operations.md#denied', text: 'EventBridge denied events', metrics: own(METRIC.denied) },
     {
-      section: 'index-throttles',
+      link: 'docs/operations.md#index-throttles',
       text: 'DynamoDB throttled the index',
       metrics: throttles({ GlobalSecondaryIndexName: OWNER_INDEX }),
     },
-    { section: 'table-throttles', text: 'DynamoDB throttled the table', metrics: throttles({}) },
-    { section: 'outage', text: 'calls to EventBridge or DynamoDB failed', metrics: own(METRIC.outage) },
-    { section: 'relay-errors', text: 'the relay crashed', metrics: ofRelay('Errors') },
-    { section: 'iterator-age', text: 'Lambda throttled the relay', metrics: ofRelay('Throttles') },
     {
-      section: 'handed-over',
+      link: 'docs/operations.md#table-throttles',
+      text: 'DynamoDB throttled the table',
+      metrics: throttles({}),
+    },
+    {
+      link: 'docs/operations.md#outage',
+      text: 'calls to EventBridge or DynamoDB failed',
+      metrics: own(METRIC.outage),
+    },
+    { link: 'docs/operations.md#relay-errors', text: 'the relay crashed', metrics: ofRelay('Errors') },
+    {
+      link: 'docs/operations.md#iterator-age',
+      text: 'Lambda throttled the relay',
+      metrics: ofRelay('Throttles'),
+    },
+    {
+      link: 'docs/operations.md#handed-over',
       text: 'events failed and were left for a retry',
       metrics: own(METRIC.handedOver, METRIC.backedOff),
     },
-    { section: 'sweeps-incomplete', text: 'sweeps did not finish', metrics: own(METRIC.sweepIncomplete) },
+    {
+      link: 'docs/operations.md#sweeps-incomplete',
+      text: 'sweeps did not finish',
+      metrics: own(METRIC.sweepIncomplete),
+    },
   ]
 }

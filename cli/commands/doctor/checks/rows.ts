@@ -85,7 +85,7 @@ export const oldPending: Check = {
     const causes = await findDelayCauses(context).catch(() => undefined)
     return causes === undefined
       ? problem(what, fix)
-      : problem(`${what}. ${causes.text}`, `docs/operations.md#${causes.section}; ${fix}`)
+      : problem(`${what}. ${causes.text}`, `${causes.link}; ${fix}`)
   },
 }
 
