@@ -1,0 +1,2 @@
+export { TransactionalOutbox } from 'serverless-outbox/cdk'
+export { topic } from './operations.js'
