@@ -96,7 +96,8 @@ async function planOf(run: LeftoverRun, deployment: Deployment): Promise<Leftove
         : undefined,
   })
   if (goesToConsumer(leftover) !== (consumer !== undefined)) {
-    const advice = `The events of ${leftoverText(leftover)} go to ${consumer === undefined ? 'one consumer' : 'all consumers'}: run ${recoverText(leftover)}`
+    const known = leftover.isGuess === true ? { ...leftover, consumer: undefined } : leftover
+    const advice = `The events of ${leftoverText(leftover)} go to ${consumer === undefined ? 'one consumer' : 'all consumers'}: run ${recoverText(known)}`
     throw new CliError(withRestoreWarning(advice, leftover))
   }
   if (consumer === undefined) {
