@@ -18,10 +18,10 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'the check for a recent redrive before `verify` calls an event missing because of its age',
-    file: 'cli/commands/verify/queue-cutoff.ts',
+    file: 'cli/commands/shared/consumers/queue-cutoff.ts',
     text: 'Date.parse(updatedAt) >= since',
     instead: 'false',
-    killedBy: 'cli/test/commands/verify/queue-cutoff.unit.test.ts',
+    killedBy: 'cli/test/commands/shared/consumers/queue-cutoff.unit.test.ts',
   },
   {
     without: 'the condition on rewriting an archive object',
