@@ -73,14 +73,14 @@ export async function inspectFormerPlaces(
   return { places, gaps: listUnreadStacks(context, further), copies }
 }
 
-/** For an unlisted source, a leftover fails the erasure only if the consumer takes one of the aggregate's events. */
+/** For an unlisted source, a leftover fails the erasure only if its owner is certain, and takes one of the aggregate's events. */
 export function judgeFormerPlace(
   erasure: Erasure,
   { leftover, gaps, unlistedPatterns }: FormerPlace,
 ): Finding {
   const finding = { ...emptyFinding(erasure.aggregate, leftoverText(leftover)), isOnlyChecked: true, gaps }
   if (unlistedPatterns === undefined || isReached(finding)) return finding
-  const hasEvidence = listMatching(erasure, unlistedPatterns).length > 0
+  const hasEvidence = leftover.isGuess !== true && listMatching(erasure, unlistedPatterns).length > 0
   return hasEvidence ? keepUnlistedEvents(erasure, finding) : withoutEvidence(finding)
 }
 
@@ -146,7 +146,10 @@ async function findGaps(context: Context, leftover: Leftover, flags: readonly st
 
 function advise(leftover: Leftover, flags: readonly string[]): string {
   if (!isRecoverable(leftover)) return 'Delete it'
-  return `Run ${recoverText(leftover, flags)} and erase again, or delete it`
+  const recover = `${recoverText(leftover, flags)} and erase again`
+  if (leftover.isGuess === true)
+    return `If ${leftover.consumer} took its place, run ${recover}. Otherwise its owner must recover or delete it`
+  return `Run ${recover}, or delete it`
 }
 
 /** Published rows cannot be counted, but do expire. So a table that the user keeps does not fail the command for ever. */

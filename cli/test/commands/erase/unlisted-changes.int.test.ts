@@ -25,13 +25,19 @@ function addConsumers(shop: Stack, { eventBus }: TransactionalOutbox, isFifo = f
   const shipping = new Stack(shop.node.root, 'Shipping')
   add(shipping, 'Parcels', 'parcels', 'ThingHappened')
   add(shipping, 'Returns', 'returns', 'Forwarded')
+  add(shipping, 'Labels', 'labels', 'ThingHappened')
+  if (!isFifo) add(shipping, 'SupplierLabels', 'suppliers', 'ThingHappened')
   add(shop, 'Mail', 'mail', 'ThingHappened')
 }
 
 useShortPolls()
 const { cloud, folder, documents, queues, tableName } = await setUpCliCloud(props, addConsumers)
 const findQueue = (consumer: string) => cloud.physicalId(`${consumer}/DeadLetterQueue`)
-const former = { parcels: findQueue('Shipping/Parcels'), returns: findQueue('Shipping/Returns') }
+const former = {
+  parcels: findQueue('Shipping/Parcels'),
+  returns: findQueue('Shipping/Returns'),
+  suppliers: findQueue('Shipping/SupplierLabels'),
+}
 const app = new App({ outdir: join(folder, 'fifo'), context: { 'aws:cdk:enable-path-metadata': true } })
 const shop = new Stack(app, 'Shop')
 addConsumers(shop, new TransactionalOutbox(shop, 'Outbox', props), true)
@@ -65,6 +71,14 @@ it('only names the former queue of a consumer that takes none of the events', as
   await addMessage(former.returns, {})
   const { code, out } = await run('erase Thing/other --yes')
   expect([code, out]).toEqual([0, expect.stringMatching(/^not checked .*ReturnsDeadLetterQueue/m)])
+})
+
+it('only names a former queue whose name alone suggests a consumer that takes the events', async () => {
+  await publish('guessed', 'labels')
+  await addMessage(former.suppliers, {})
+  const { code, out } = await run('erase Thing/guessed --yes')
+  expect(out).toMatch(/^not checked .*SupplierLabels.* If Labels took its place, run/m)
+  expect([code, out]).toEqual([0, expect.stringMatching(/^table +1$/m)])
 })
 
 it('keeps the row until the former queue of a consumer that takes it is recovered', async () => {
