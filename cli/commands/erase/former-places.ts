@@ -9,7 +9,12 @@ import {
   findLeftovers,
   type LeftoverSearch,
 } from '../shared/leftovers/find-leftovers.js'
-import { isRecoverable, type Leftover, recoverText } from '../shared/leftovers/leftover.js'
+import {
+  isRecoverable,
+  type Leftover,
+  recoverText,
+  withRestoreWarning,
+} from '../shared/leftovers/leftover.js'
 import { parseRetention } from '../shared/rows/retention-periods.js'
 import { type Context, type Erasure, listMatching, whyFailed } from './erasure.js'
 import {
@@ -149,7 +154,7 @@ function advise(leftover: Leftover, flags: readonly string[]): string {
   const recover = `${recoverText(leftover, flags)} and erase again`
   if (leftover.isGuess === true)
     return `If ${leftover.consumer} took its place, run ${recover}. Otherwise its owner must recover or delete it`
-  return `Run ${recover}, or delete it`
+  return withRestoreWarning(`Run ${recover}, or delete it`, leftover)
 }
 
 /** Published rows cannot be counted, but do expire. So a table that the user keeps does not fail the command for ever. */
