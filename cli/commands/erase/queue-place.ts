@@ -15,7 +15,7 @@ import { readAggregateRecords, readOutcomes } from '../shared/outcomes/read-outc
 import { isoTime, plural } from '../text.js'
 import type { ReadableTarget } from './consumers-to-search.js'
 import { type Erasure, isBare, listMatching, type PublishedEvent, whyFailed } from './erasure.js'
-import { emptyFinding, type Finding, notChecked, notReached, UNKNOWN } from './finding.js'
+import { emptyFinding, type Finding, isReached, notChecked, notReached, UNKNOWN } from './finding.js'
 
 const DAY = 86_400_000
 const POLL_INTERVAL = 5_000
@@ -52,6 +52,19 @@ export async function checkQueue(
   feedback: Feedback,
   earlier?: QueueFinding,
 ): Promise<QueueFinding> {
+  const finding = await checkOnce(erasure, queue, feedback, new Set(earlier?.dead))
+  const kept = [...(earlier?.kept ?? []), ...finding.kept]
+  if (kept.length === 0 || !isReached(finding)) return { ...finding, kept }
+  const why = `the plan showed ${plural(kept.length, 'unhandled event')}, which this run leaves: run it again`
+  return { ...finding, kept, gaps: [...finding.gaps, notReached(why)] }
+}
+
+async function checkOnce(
+  erasure: Erasure,
+  queue: QueueToCheck,
+  feedback: Feedback,
+  wasDead: Sought['wasDead'],
+): Promise<QueueFinding> {
   const { consumer, patterns, letters } = queue
   const { name, inbox, hasHold } = consumer
   const place = `queue of ${name}`
@@ -59,9 +72,9 @@ export async function checkQueue(
     ...emptyFinding(erasure.aggregate, place),
     isOnlyChecked: true,
     dead: [],
+    kept: [],
     ...found,
     gaps: [...unchecked.map((why) => notChecked(place, why)), ...(found.gaps ?? [])],
-    kept: [...(earlier?.kept ?? []), ...(found.kept ?? [])],
   })
   if (inbox === undefined) return report([NOT_CHECKED.noInbox])
   if (hasHold === true && erasure.published.size === 0) return report([NOT_CHECKED.noEvents])
@@ -70,7 +83,7 @@ export async function checkQueue(
   const unchecked: string[] = events.length < meant.length ? [NOT_CHECKED.bare] : []
   if (events.length === 0) return report(unchecked)
   try {
-    const sought = { ...queue, events, wasDead: new Set(earlier?.dead) }
+    const sought = { ...queue, events, wasDead }
     const inQueue = await readQueue(erasure, { ...consumer, inbox, patterns }, sought, feedback)
     for (const group of ['setAside', 'passed', 'unrecorded'] as const)
       if (inQueue[group].length > 0) unchecked.push(NOT_CHECKED[group])

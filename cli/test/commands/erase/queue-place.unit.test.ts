@@ -194,3 +194,9 @@ it.each([
   expect(listNotReached(found)).toHaveLength(1)
   expect(found.kept).toEqual(['e1'])
 })
+
+it('still reports an event that it keeps, although the event has left the queue since the plan', async () => {
+  const { checkAgain } = await check(GO_AHEAD)
+  const found = await checkAgain([{ eventId: 'e1', reason: null } as ShownLetter])
+  expect([found.kept, listNotReached(found)]).toEqual([['e1'], [expect.stringContaining('run it again')]])
+})
