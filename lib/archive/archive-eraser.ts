@@ -12,6 +12,7 @@ import { eventTime } from '../event/event-time.js'
 import { archivePrefix } from '../store/layout.js'
 import type { RowIdentity } from '../store/row.js'
 import { type Clock, systemClock } from '../util/clock.js'
+import { groupBy } from '../util/collections.js'
 import { isPlainObject } from '../util/json.js'
 import { hourPrefix, parseKey } from './archived-event.js'
 import { ageTag } from './object-age.js'
@@ -27,8 +28,10 @@ import {
   unpackedLines,
 } from './read-archive.js'
 
+type Aggregate = Omit<RowIdentity, 'eventId'>
+
 /** A line of the archive. It may have been edited, so its other members can be anything. */
-export type Line = Omit<RowIdentity, 'eventId'> & Readonly<Record<string, unknown>>
+export type Line = Aggregate & Readonly<Record<string, unknown>>
 
 interface ArchiveEraserOptions {
   readonly client: S3Client
@@ -36,7 +39,7 @@ interface ArchiveEraserOptions {
   /** The expected owner. Nothing is written to a bucket of that name in another account. */
   readonly bucketOwner?: string
   readonly outboxName: string
-  readonly aggregate: Omit<RowIdentity, 'eventId'>
+  readonly aggregates: readonly Aggregate[]
   /** Hours before this time are not searched. ISO 8601, UTC. */
   readonly since?: string
   readonly clock?: Clock
@@ -45,28 +48,49 @@ interface ArchiveEraserOptions {
 interface PassOptions {
   /** Called with each object's key before it is read. */
   readonly onObject?: (key: string) => void
-  /** Called with each line that names an aggregate, whichever that is. */
-  readonly onEvent?: (event: Line) => void
-  /** Whether to leave one of the aggregate's lines, as if it were another's. */
-  readonly isLeft?: (event: Line) => boolean
+  /** Called with each line that names an aggregate, whichever that is. `owner` is set if it is one of `aggregates`. */
+  readonly onEvent?: (event: Line, owner?: Aggregate) => void
+  /** Whether to leave one of the aggregates' lines, as if it were another's. */
+  readonly isLeft?: (event: Line, owner: Aggregate) => boolean
 }
 
 /** The outcome of one pass over the archive. */
 export interface ArchivePass {
   /** The events that were found, or erased. */
-  readonly eventIds: Set<string>
-  /** The objects that may still hold events of the aggregate. `why` is a text, or the SDK's error. */
-  readonly problems: { readonly key: string; readonly why: unknown }[]
+  readonly events: { readonly aggregate: Aggregate; readonly eventId: string }[]
+  readonly problems: Problem[]
+}
+
+/** An object that may still hold events. */
+export interface Problem {
+  readonly key: string
+  /** A text, or the SDK's error. */
+  readonly why: unknown
+  /** Absent if the events can be any aggregate's. */
+  readonly aggregate?: Aggregate
+}
+
+/** One aggregate's share of a pass. @param aggregate the same object that the eraser was given */
+export function selectAggregate(
+  { events, problems }: ArchivePass,
+  aggregate: Aggregate,
+): { readonly eventIds: ReadonlySet<string>; readonly problems: readonly Problem[] } {
+  return {
+    eventIds: new Set(events.filter((one) => one.aggregate === aggregate).map(({ eventId }) => eventId)),
+    problems: problems
+      .filter((one) => (one.aggregate ?? aggregate) === aggregate)
+      .map(({ key, why }) => ({ key, why })),
+  }
 }
 
 /** A pass over one object. */
 type Visit = ArchivePass & PassOptions
 
-/** One version of an object, with its lines sorted into the aggregate's and the others. */
+/** One version of an object, with its lines sorted into the aggregates' and the others. */
 interface Content {
   readonly object: Download
-  /** One for each line of the aggregate. */
-  readonly eventIds: readonly string[]
+  /** One for each line of the aggregates. */
+  readonly events: ArchivePass['events']
   readonly others: readonly Buffer[]
 }
 
@@ -91,7 +115,7 @@ const NEWLINE = Buffer.from('\n')
 const compress = promisify(gzip)
 
 /**
- * Removes one aggregate's lines from the archive. An object is replaced in one conditional write under its own key, so
+ * Removes some aggregates' lines from the archive. An object is replaced in one conditional write under its own key, so
  * the other lines are there at every moment, and two erasures cannot undo each other. An object that becomes empty
  * stays, because a replay may have listed it.
  * https://docs.aws.amazon.com/AmazonS3/latest/userguide/conditional-writes.html
@@ -100,11 +124,13 @@ export class ArchiveEraser {
   /** The keys of rewritten objects whose days start again, because the role may not tag them. */
   readonly untagged: Set<string> = new Set()
   readonly #options: ArchiveEraserOptions
-  /** The objects that hold nothing of the aggregate, with their ETags. A later pass skips them if they are unchanged. */
+  readonly #byId: ReadonlyMap<string, readonly Aggregate[]>
+  /** The objects that hold nothing of the aggregates, with their ETags. A later pass skips them if they are unchanged. */
   readonly #clean: Map<string, string | undefined> = new Map()
 
   constructor(options: ArchiveEraserOptions) {
     this.#options = options
+    this.#byId = groupBy(options.aggregates, ({ aggregateId }) => aggregateId)
   }
 
   /** Changes nothing. @throws the SDK's error when the bucket cannot be listed */
@@ -114,7 +140,7 @@ export class ArchiveEraser {
       options,
       async ({ key, etag, oldVersions }, pass) => {
         for (const version of etag === undefined ? oldVersions : [undefined, ...oldVersions])
-          for (const id of (await this.#read(key, version, pass))?.eventIds ?? []) pass.eventIds.add(id)
+          for (const event of (await this.#read(key, version, pass))?.events ?? []) pass.events.push(event)
       },
     )
   }
@@ -123,7 +149,7 @@ export class ArchiveEraser {
   erase(isInterrupted: () => boolean, options: PassOptions = {}): Promise<ArchivePass> {
     return this.#pass(isInterrupted, options, async (listed, pass) => {
       const { key } = listed
-      const current = listed.etag === undefined ? undefined : await this.#eraseCurrent(key, pass)
+      const current = listed.etag === undefined ? undefined : await this.#eraseCurrent(listed, pass)
       // A rewrite, ours or another's, has added an old version.
       const isAsListed = current?.etag === listed.etag
       const oldVersions = isAsListed ? listed.oldVersions : await this.#oldVersions(key)
@@ -137,7 +163,7 @@ export class ArchiveEraser {
     visit: (object: VersionedObject, pass: Visit) => Promise<void>,
   ): Promise<ArchivePass> {
     const { client, bucket, outboxName, since } = this.#options
-    const all: ArchivePass = { eventIds: new Set(), problems: [] }
+    const all: ArchivePass = { events: [], problems: [] }
     const objects = versionedObjects(client, {
       Bucket: bucket,
       Prefix: archivePrefix(outboxName),
@@ -149,7 +175,7 @@ export class ArchiveEraser {
         const { key, etag } = object
         if (this.#clean.has(key) && this.#clean.get(key) === etag) continue
         options.onObject?.(key)
-        const pass: Visit = { ...options, eventIds: new Set(), problems: [] }
+        const pass: Visit = { ...options, events: [], problems: [] }
         if (parseKey(outboxName, key)?.hasArchiveName === true)
           await visit(object, pass).catch((why: unknown) => pass.problems.push({ key, why: explained(why) }))
         else
@@ -157,8 +183,8 @@ export class ArchiveEraser {
             key,
             why: 'it was not searched, because it is not named like an archive object',
           })
-        if (pass.eventIds.size + pass.problems.length === 0) this.#clean.set(key, etag)
-        for (const id of pass.eventIds) all.eventIds.add(id)
+        if (pass.events.length + pass.problems.length === 0) this.#clean.set(key, etag)
+        for (const event of pass.events) all.events.push(event)
         all.problems.push(...pass.problems)
       }
     }
@@ -168,15 +194,16 @@ export class ArchiveEraser {
     return all
   }
 
-  /** @returns the current version, which has no line of the aggregate. Undefined if the object is gone. */
-  async #eraseCurrent(key: string, pass: Visit): Promise<Current | undefined> {
+  /** @returns the version that is current afterwards. Undefined if the object is gone. */
+  async #eraseCurrent(listed: VersionedObject, pass: Visit): Promise<Current | undefined> {
+    const { key } = listed
     const { bucket, bucketOwner } = this.#options
     for (let tries = 1; ; tries += 1) {
       const content = await this.#read(key, undefined, pass)
       if (content === undefined) return undefined
-      const { object, eventIds, others } = content
+      const { object, events, others } = content
       const origin = originOf(object)
-      if (eventIds.length === 0) return { etag: object.etag, origin }
+      if (events.length === 0) return { etag: object.etag, origin }
       try {
         const etag = await this.#rewrite(key, {
           Bucket: bucket,
@@ -187,14 +214,18 @@ export class ArchiveEraser {
           ContentType: 'application/gzip',
           Metadata: {
             ...object.metadata,
-            [ERASURE_METADATA.lines]: String(erasedLines(object) + eventIds.length),
+            [ERASURE_METADATA.lines]: String(erasedLines(object) + events.length),
             [ERASURE_METADATA.origin]: origin,
           },
         })
-        for (const id of eventIds) pass.eventIds.add(id)
+        for (const event of events) pass.events.push(event)
         return { etag, origin }
       } catch (error) {
-        if (!CONFLICTS.has(errorName(error)) || tries === MAX_TRIES) throw error
+        if (CONFLICTS.has(errorName(error)) && tries < MAX_TRIES) continue
+        // An old version that was not read can have any aggregate's events.
+        if (listed.oldVersions.length > 0 || object.etag !== listed.etag) throw error
+        pass.problems.push(...reportForOwners(content, { key, why: error }))
+        return { etag: object.etag, origin }
       }
     }
   }
@@ -220,10 +251,10 @@ export class ArchiveEraser {
   async #eraseOld(key: string, version: string, current: Current | undefined, pass: Visit): Promise<void> {
     const { client, bucket, bucketOwner } = this.#options
     const content = await this.#read(key, version, pass)
-    if (content === undefined || content.eventIds.length === 0) return
+    if (content === undefined || content.events.length === 0) return
     if (content.others.length > 0 && originOf(content.object) !== current?.origin) {
       const why = `its old version ${version} may be the only copy of other events, because the object was edited or deleted`
-      pass.problems.push({ key, why })
+      pass.problems.push(...reportForOwners(content, { key, why }))
       return
     }
     await client.send(
@@ -234,7 +265,7 @@ export class ArchiveEraser {
         VersionId: version,
       }),
     )
-    for (const id of content.eventIds) pass.eventIds.add(id)
+    for (const event of content.events) pass.events.push(event)
   }
 
   async #oldVersions(key: string): Promise<readonly string[]> {
@@ -246,7 +277,7 @@ export class ArchiveEraser {
 
   /** Undefined if the version is gone. @throws zlib's error if it is damaged, the SDK's error */
   async #read(key: string, version: string | undefined, pass: Visit): Promise<Content | undefined> {
-    const { client, bucket, aggregate } = this.#options
+    const { client, bucket, aggregates } = this.#options
     const { onEvent, isLeft } = pass
     const object = await download(client, { Bucket: bucket, Key: key, VersionId: version }).catch(
       (error: unknown) => {
@@ -254,25 +285,38 @@ export class ArchiveEraser {
       },
     )
     if (object === undefined) return undefined
-    const eventIds: string[] = []
+    const events: ArchivePass['events'] = []
     const others: Buffer[] = []
-    let doubt: string | undefined
+    const doubts = new Map<Aggregate, string>()
     for await (const line of unpackedLines(object.bytes)) {
       const parsed = parseLine(line)
       if (!namesAggregate(parsed)) {
-        if (doubt !== HAS_THE_ID) doubt = doubtAbout(line, parsed, aggregate.aggregateId) ?? doubt
+        for (const aggregate of aggregates) {
+          const doubt = doubtAbout(line, parsed, aggregate.aggregateId)
+          if (doubt !== undefined && doubts.get(aggregate) !== HAS_THE_ID) doubts.set(aggregate, doubt)
+        }
         others.push(line)
         continue
       }
-      onEvent?.(parsed)
-      const isOurs =
-        parsed.aggregateType === aggregate.aggregateType && parsed.aggregateId === aggregate.aggregateId
-      if (isOurs && isLeft?.(parsed) !== true) eventIds.push(String(parsed['eventId']))
+      const aggregate = this.#byId
+        .get(parsed.aggregateId)
+        ?.find((one) => one.aggregateType === parsed.aggregateType)
+      onEvent?.(parsed, aggregate)
+      if (aggregate !== undefined && isLeft?.(parsed, aggregate) !== true)
+        events.push({ aggregate, eventId: String(parsed['eventId']) })
       else others.push(line)
     }
-    if (doubt !== undefined) pass.problems.push({ key, why: doubt })
-    return { object, eventIds, others }
+    for (const [aggregate, why] of doubts) pass.problems.push({ key, why, aggregate })
+    return { object, events, others }
   }
+}
+
+/** The problem concerns only the aggregates that have lines in this version. */
+function reportForOwners({ events }: Content, problem: Problem): Problem[] {
+  return [...new Set(events.map(({ aggregate }) => aggregate))].map((aggregate) => ({
+    ...problem,
+    aggregate,
+  }))
 }
 
 function namesAggregate(value: unknown): value is Line {

@@ -14,7 +14,7 @@ import { sdkStreamMixin } from '@smithy/core/serde'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { ArchiveSource } from '../../cli/replay/archive-source.js'
-import { ArchiveEraser } from '../../lib/archive/archive-eraser.js'
+import { ArchiveEraser, selectAggregate } from '../../lib/archive/archive-eraser.js'
 import { archived, packed } from '../support/archive/objects.js'
 import { ArchivingOutbox, HOUR, readAll } from '../support/archive/waiting-rows.js'
 import { checkOut, RELEASES } from '../support/earlier-releases.js'
@@ -34,10 +34,18 @@ function filledBucket(): VersionedBucket {
 }
 
 const place = ({ client }: VersionedBucket) => ({ client, bucket: 'archive', outboxName: 'Shop' })
-const eraser = (bucket: VersionedBucket, aggregateId: string, since?: string): ArchiveEraser =>
-  new ArchiveEraser({ ...place(bucket), aggregate: { aggregateType: 'Order', aggregateId }, since })
-const erase = (bucket: VersionedBucket, id: string, since?: string) =>
-  eraser(bucket, id, since).erase(() => false)
+const order = (aggregateId: string) => ({ aggregateType: 'Order', aggregateId })
+
+function eraser(bucket: VersionedBucket, id: string, since?: string) {
+  const aggregate = order(id)
+  const real = new ArchiveEraser({ ...place(bucket), aggregates: [aggregate], since })
+  return {
+    untagged: real.untagged,
+    search: async () => selectAggregate(await real.search(), aggregate),
+    erase: async () => selectAggregate(await real.erase(() => false), aggregate),
+  }
+}
+const erase = (bucket: VersionedBucket, id: string, since?: string) => eraser(bucket, id, since).erase()
 
 async function read(source: ArchiveSource, after?: string): Promise<string[]> {
   const found: string[] = []
@@ -81,7 +89,7 @@ it('changes nothing while searching, and then erases by reading only the matchin
   bucket.put(key('late'), object('bob-2', 'cy-3'))
   const calls: string[] = []
   bucket.before = (call) => calls.push(call)
-  expect((await bobEraser.erase(() => false)).eventIds).toEqual(new Set(['bob-1', 'bob-2']))
+  expect((await bobEraser.erase()).eventIds).toEqual(new Set(['bob-1', 'bob-2']))
   // It reads two objects, and the old version of each.
   expect(calls.filter((call) => call === 'get')).toHaveLength(4)
 })
@@ -187,6 +195,39 @@ it.each([
   ])
 })
 
+describe('with several aggregates', () => {
+  async function eraseBoth(bucket: VersionedBucket) {
+    const aggregates = [order('ann'), order('bob')]
+    const pass = await new ArchiveEraser({ ...place(bucket), aggregates }).erase(() => false)
+    return aggregates.map((aggregate) => selectAggregate(pass, aggregate))
+  }
+
+  it('rewrites an object once, and tells their events apart', async () => {
+    const bucket = filledBucket()
+    const calls: string[] = []
+    bucket.before = (call) => calls.push(call)
+    expect(await eraseBoth(bucket)).toEqual([
+      { eventIds: new Set(['ann-1', 'ann-2', 'ann-3']), problems: [] },
+      { eventIds: new Set(['bob-1']), problems: [] },
+    ])
+    expect(bucket.texts(FIRST)).toEqual([text('cy-1', 'cy-2')])
+    expect(calls.filter((call) => call === 'put')).toHaveLength(2)
+  })
+
+  it.each([
+    ['a failed rewrite', [object('ann-1')], [1, 0]],
+    ['a failed rewrite above an old version', [object('bob-1'), object('ann-1')], [1, 1]],
+    ['an old version that must stay', [object('bob-1', 'cy-1'), object('cy-2')], [0, 1]],
+    ['an edited line', [packed('{"note":"bob"}')], [0, 1]],
+    ['a damaged object', [object('cy-1').subarray(0, -4)], [1, 1]],
+  ])('reports %s for those that can have events there', async (_, versions, counts) => {
+    const bucket = new VersionedBucket()
+    for (const bytes of versions) bucket.put(FIRST, bytes)
+    bucket.before = (call) => call === 'put' && Promise.reject(failure('InternalError'))
+    expect((await eraseBoth(bucket)).map(({ problems }) => problems.length)).toEqual(counts)
+  })
+})
+
 describe('the age of a rewritten object', () => {
   const DAY = 24 * HOUR
   function setUp(days: number) {
@@ -219,7 +260,7 @@ describe('the age of a rewritten object', () => {
     const { bucket, name } = setUp(100)
     bucket.allowsTags = false
     const annEraser = eraser(bucket, 'ann')
-    expect((await annEraser.erase(() => false)).problems).toEqual([])
+    expect((await annEraser.erase()).problems).toEqual([])
     expect(bucket.texts(name)).toEqual([text('bob-1', 'cy-1')])
     expect(annEraser.untagged).toEqual(new Set([name]))
   })

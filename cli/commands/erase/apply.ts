@@ -1,45 +1,61 @@
 // Erases the places in the order in which an event moves, so an event that moves on meanwhile is still found. Only the
 // consumers of unlisted sources come earlier, because a failure there keeps events in the table and the archive.
 
+import { groupBy } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import { searchConsumers } from './consumer-places.js'
 import { type Context, whyFailed } from './erasure.js'
-import { type Finding, isListed, isReached, notReached } from './finding.js'
+import {
+  collectKept,
+  type Finding,
+  type IsKept,
+  isListed,
+  isReached,
+  notReached,
+  selectFindings,
+} from './finding.js'
 import { eraseLetters, type LettersFinding, type ReadLetters } from './letters-place.js'
 import { eraseNotices, eraseRows } from './outbox-places.js'
 import { hasUndelivered, type Result } from './result.js'
 import type { Plan, Stores } from './search.js'
 import { keepUnlistedEvents } from './unlisted-sources.js'
 
-export async function applyPlan(
+export async function applyPlans(
   context: Context,
-  shown: Plan,
-  stores: Stores,
+  shown: readonly Plan[],
+  { archive, letters }: Stores,
   feedback: Feedback,
-): Promise<Result> {
-  const plan = await searchAgain(shown, stores.letters.createReader(), feedback)
-  const { unlisted, table, notices, listed, archive, folders, queues, former } = plan.places
-  const awaited = collectKept(queues)
-  const erased: Finding[] = []
-  const step = async <Found extends Finding>(
-    places: readonly Found[],
-    work: (found: Found) => Promise<Finding>,
-  ): Promise<void> => {
-    for (const found of places)
-      erased.push(await unlessInterrupted(found, () => orNotReached(context, found, work), feedback))
-  }
-  const letters = (found: LettersFinding): Promise<Finding> => eraseLetters(context, found, awaited, feedback)
+): Promise<Result[]> {
+  const read = letters.createReader()
+  const plans: Plan[] = []
+  for (const plan of shown) plans.push(await searchAgain(plan, read, feedback))
+  const aggregates = plans.map(({ aggregate }) => aggregate)
+  const all = <Place extends keyof Plan['places']>(place: Place): Plan['places'][Place][number][] =>
+    plans.flatMap(({ places }) => [...places[place]])
+  const step = (found: readonly Finding[], work: Work): Promise<readonly Finding[]> =>
+    runStep(context, found, work, feedback)
+  const isAwaited = collectKept(all('queues'))
 
-  await step(unlisted.filter(isListed), async (found) => {
-    const left = await orNotReached(context, found, letters)
-    return isReached(left) ? left : keepUnlistedEvents(plan.erasure, left)
-  })
-  const kept = collectKept([...erased, ...listed, ...queues, ...former])
-  await step(table, (found) => eraseRows(context, found, kept, feedback))
-  await step(notices, (found) => eraseNotices(context, found, feedback))
-  await step(listed, letters)
-  await step(archive, async (found) => (await stores.archive?.erase(kept, feedback)) ?? found)
-  if (!feedback.isInterrupted()) erased.push(...[...folders, ...queues, ...former].filter(isListed))
+  const unlisted = await eraseConsumers(context, all('unlisted').filter(isListed), isAwaited, feedback)
+  const erased = plans.flatMap(({ aggregate, erasure }) =>
+    selectFindings(unlisted, aggregate).map((one) =>
+      isReached(one) || feedback.isInterrupted() ? one : keepUnlistedEvents(erasure, one),
+    ),
+  )
+  const checked = [...all('folders'), ...all('queues'), ...all('former')]
+  const isKept = collectKept([...erased, ...all('listed'), ...checked])
+  for (const rows of all('table'))
+    erased.push(...(await step([rows], async () => [await eraseRows(context, rows, isKept, feedback)])))
+  erased.push(...(await step(all('notices'), () => eraseNotices(context, aggregates, feedback))))
+  erased.push(...(await eraseConsumers(context, all('listed'), isAwaited, feedback)))
+  if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
+  // After an interruption, the last step has already failed every aggregate.
+  if (!feedback.isInterrupted()) erased.push(...checked.filter(isListed))
+  return plans.map((plan) => toResult(plan, selectFindings(erased, plan.aggregate)))
+}
+
+function toResult(plan: Plan, erased: readonly Finding[]): Result {
+  const { unlisted, queues } = plan.places
   return { ...plan, erased, gaps: [plan, ...unlisted, ...queues, ...erased].flatMap(({ gaps }) => gaps) }
 }
 
@@ -53,28 +69,34 @@ async function searchAgain(plan: Plan, read: ReadLetters, feedback: Feedback): P
   }
 }
 
-function collectKept(findings: readonly Finding[]): Set<string> {
-  return new Set(findings.flatMap(({ kept = [] }) => kept))
-}
-
-/** A place that fails must not keep the other places from being erased. */
-function orNotReached<Found extends Finding>(
+async function eraseConsumers(
   context: Context,
-  found: Found,
-  work: (found: Found) => Promise<Finding>,
-): Promise<Finding> {
-  return work(found).catch((error: unknown) => ({
-    ...found,
-    events: 0,
-    gaps: [notReached(whyFailed(error, context))],
-  }))
+  findings: readonly LettersFinding[],
+  isAwaited: IsKept,
+  feedback: Feedback,
+): Promise<Finding[]> {
+  const erased: Finding[] = []
+  for (const ofConsumer of groupBy(findings, ({ look, place }) => look?.source ?? place).values()) {
+    const work: Work = () => eraseLetters(context, ofConsumer, isAwaited, feedback)
+    erased.push(...(await runStep(context, ofConsumer, work, feedback)))
+  }
+  return erased
 }
 
-async function unlessInterrupted(
-  found: Finding,
-  work: () => Promise<Finding>,
+type Work = () => Promise<readonly Finding[]>
+
+/** Erases one place. An error or an interruption becomes a gap, so the other places and aggregates keep their results. */
+async function runStep(
+  context: Context,
+  found: readonly Finding[],
+  work: Work,
   { isInterrupted }: Feedback,
-): Promise<Finding> {
-  const erased = isInterrupted() ? { ...found, events: 0 } : await work()
-  return isInterrupted() ? { ...erased, gaps: [notReached('interrupted: run it again')] } : erased
+): Promise<readonly Finding[]> {
+  const fail = (findings: readonly Finding[], why: string): Finding[] =>
+    findings.map((finding) => ({ ...finding, gaps: [notReached(why)] }))
+  const untouched = found.map((finding) => ({ ...finding, events: 0 }))
+  const erased = isInterrupted()
+    ? untouched
+    : await work().catch((error: unknown) => fail(untouched, whyFailed(error, context)))
+  return isInterrupted() ? fail(erased, 'interrupted: run it again') : erased
 }

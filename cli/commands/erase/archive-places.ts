@@ -1,7 +1,13 @@
 // The outbox's own folder of the archive's bucket.
 
 import type { S3Client } from '@aws-sdk/client-s3'
-import { ArchiveEraser, type ArchivePass, type Line } from '../../../lib/archive/archive-eraser.js'
+import {
+  ArchiveEraser,
+  type ArchivePass,
+  type Line,
+  type Problem,
+  selectAggregate,
+} from '../../../lib/archive/archive-eraser.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { parseJson } from '../../../lib/util/json.js'
@@ -11,9 +17,8 @@ import { archiveBucket, archiveClient, hasArchive } from '../shared/aws/archive.
 import { positionIn } from '../shared/events/places.js'
 import { plural } from '../text.js'
 import { type Context, type PublishedEvent, whyFailed } from './erasure.js'
-import { emptyFinding, type Finding, notReached } from './finding.js'
+import { emptyFinding, type Finding, type IsKept, notReached } from './finding.js'
 import { type SeenNames, SimilarNames } from './similar-names.js'
-import { isSameAggregate } from './whose-letters.js'
 
 /** Keeps one cause, such as a missing permission, from flooding the terminal. */
 const MAX_NAMED_OBJECTS = 20
@@ -22,56 +27,60 @@ export interface ArchiveFinding extends Finding, SeenNames {
   readonly published: readonly PublishedEvent[]
 }
 
-/** `search` reads every object. `erase` then skips the unchanged objects in which the search found nothing. */
+/** `search` reads every object once. `erase` then skips the unchanged objects in which the search found nothing. */
 export class Archive {
   readonly #context: Context
-  readonly #aggregate: AggregateName
+  readonly #aggregates: readonly AggregateName[]
   readonly #client: S3Client
   readonly #eraser: ArchiveEraser
 
   /** Undefined if the outbox has no archive. */
-  static open(context: Context, aggregate: AggregateName): Archive | undefined {
-    return hasArchive(context.outbox) ? new Archive(context, aggregate) : undefined
+  static open(context: Context, aggregates: readonly AggregateName[]): Archive | undefined {
+    return hasArchive(context.outbox) ? new Archive(context, aggregates) : undefined
   }
 
-  private constructor(context: Context, aggregate: AggregateName) {
+  private constructor(context: Context, aggregates: readonly AggregateName[]) {
     const { clients, outbox, options, clock } = context
     this.#context = context
-    this.#aggregate = aggregate
+    this.#aggregates = aggregates
     this.#client = archiveClient(clients)
     this.#eraser = new ArchiveEraser({
       client: this.#client,
       bucket: archiveBucket(outbox),
       bucketOwner: outbox.environment[ENVIRONMENT.archiveBucketOwner],
       outboxName: outbox.name,
-      aggregate,
+      aggregates,
       since: options.archiveSince,
       clock,
     })
   }
 
   /** Never throws. */
-  async search({ progress }: Feedback): Promise<ArchiveFinding> {
-    const published: PublishedEvent[] = []
-    const similar = new SimilarNames(this.#aggregate)
-    const finding = await this.#report(
+  async search({ progress }: Feedback): Promise<ArchiveFinding[]> {
+    const published = new Map(this.#aggregates.map((aggregate) => [aggregate, [] as PublishedEvent[]]))
+    const similar = new SimilarNames(...this.#aggregates)
+    const findings = await this.#report(
       this.#eraser.search({
         onObject: (key) => progress(() => `Reading ${key}`),
-        onEvent: (line) => {
-          if (isSameAggregate(line, this.#aggregate)) published.push(eventOfLine(line))
-          else similar.note(line)
+        onEvent: (line, owner) => {
+          if (owner === undefined) similar.note(line)
+          else published.get(owner)?.push(eventOfLine(line))
         },
       }),
     )
-    return { ...finding, published, otherNames: similar.found }
+    return findings.map((finding) => ({
+      ...finding,
+      published: published.get(finding.aggregate) ?? [],
+      otherNames: similar.found,
+    }))
   }
 
   /** Never throws. */
-  async erase(kept: ReadonlySet<string>, { isInterrupted, note, progress }: Feedback): Promise<Finding> {
+  async erase(isKept: IsKept, { isInterrupted, note, progress }: Feedback): Promise<Finding[]> {
     const erased = await this.#report(
       this.#eraser.erase(isInterrupted, {
         onObject: (key) => progress(() => `Reading ${key}`),
-        isLeft: (line) => kept.has(String(line['eventId'])),
+        isLeft: (line, owner) => isKept(owner, String(line['eventId'])),
       }),
     )
     const { untagged } = this.#eraser
@@ -86,17 +95,20 @@ export class Archive {
     this.#client.destroy()
   }
 
-  async #report(work: Promise<ArchivePass>): Promise<Finding> {
-    const finding = emptyFinding(this.#aggregate, 'archive')
+  async #report(work: Promise<ArchivePass>): Promise<Finding[]> {
+    const findings = this.#aggregates.map((aggregate) => emptyFinding(aggregate, 'archive'))
     try {
-      const { eventIds, problems } = await work
-      return {
-        ...finding,
-        events: eventIds.size,
-        gaps: describeProblems(this.#context, problems).map(notReached),
-      }
+      const pass = await work
+      return findings.map((finding) => {
+        const { eventIds, problems } = selectAggregate(pass, finding.aggregate)
+        return {
+          ...finding,
+          events: eventIds.size,
+          gaps: describeProblems(this.#context, problems).map(notReached),
+        }
+      })
     } catch (error) {
-      return { ...finding, gaps: [notReached(whyFailed(error, this.#context))] }
+      return findings.map((finding) => ({ ...finding, gaps: [notReached(whyFailed(error, this.#context))] }))
     }
   }
 }
@@ -122,7 +134,7 @@ function eventOfLine({
   }
 }
 
-export function describeProblems(context: Context, problems: ArchivePass['problems']): string[] {
+export function describeProblems(context: Context, problems: readonly Problem[]): string[] {
   const lines = problems.map(
     ({ key, why }) => `${key}: ${typeof why === 'string' ? why : whyFailed(why, context)}`,
   )

@@ -20,16 +20,16 @@ const OVERRIDES: readonly string[] = [
   'relayMapping',
 ]
 
-/** `outbox erase`: removes an aggregate's events from every place that lets us. */
+/** `outbox erase`: removes aggregates' events from every place that lets us. */
 export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('erase')
     .description(
-      "Erases an aggregate's events from the table, the dead letters and the archive, and says when the other copies expire. This cannot be undone.",
+      'Erases the events of one or more aggregates from the table, the dead letters and the archive, and says when the other copies expire. This cannot be undone.',
     )
     .argument(
-      '<Type/id>',
-      'the aggregate, such as Customer/42; write a slash in the type as %2F',
-      aggregateArgument,
+      '<Type/id...>',
+      'the aggregates, such as Customer/42 Order/7; write a slash in the type as %2F',
+      (text: string, before: readonly AggregateName[] = []) => [...before, aggregateArgument(text)],
     )
     .option(
       '--undelivered',
@@ -46,7 +46,7 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     OVERRIDES.includes(one.attributeName()),
   )
   for (const option of overrides) option.hideHelp()
-  return command.action(async (aggregate: AggregateName, options: EraseOptions) => {
+  return command.action(async (aggregates: readonly AggregateName[], options: EraseOptions) => {
     const problem = usageError(options, overrides.find((one) => one.attributeName() in options)?.long)
     if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
     // Imported lazily, because loading the SDK's clients would slow down every other command.
@@ -58,7 +58,7 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     ended(
       await withOutbox(options, terminal, (clients, outbox) => {
         const context = { clients, outbox, options, clock: systemClock }
-        return runChange(erase(context, aggregate), createPrinter(context), options, terminal)
+        return runChange(erase(context, aggregates), createPrinter(context), options, terminal)
       }),
     )
   })

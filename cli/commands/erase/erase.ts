@@ -1,7 +1,8 @@
 // `outbox erase` searches every place (`search.ts`), shows the plan, asks, and erases (`apply.ts`). The command stores
 // nothing, so a second run finishes an interrupted one.
 //
-// The exit code is 0 if all of these hold. A dry run needs only 1, 2 and 5.
+// The exit code is 0 if all of these hold for every aggregate (`result.ts`). A dry run needs only 1, 2 and 5. Unless 1 to 3
+// hold, no aggregate is erased.
 //
 // 1. The outbox was found, and the search could read the table.
 // 2. No name looks mistyped. A name looks mistyped if it has no events, while a similar name has some.
@@ -24,18 +25,24 @@
 
 import type { AggregateName } from '../arguments.js'
 import type { Operation } from '../operation.js'
-import { applyPlan } from './apply.js'
+import { applyPlans } from './apply.js'
 import { Archive } from './archive-places.js'
 import type { Context } from './erasure.js'
 import { LetterSources } from './letters-place.js'
 import { isMistyped, type Result } from './result.js'
 import { type Plan, search } from './search.js'
+import { isSameAggregate } from './whose-letters.js'
 
-export function erase(context: Context, aggregate: AggregateName): Operation<Plan, Result> {
-  const stores = { archive: Archive.open(context, aggregate), letters: new LetterSources(context) }
+export function erase(
+  context: Context,
+  given: readonly AggregateName[],
+): Operation<readonly Plan[], readonly Result[]> {
+  const aggregates = given.filter((name, at) => given.findIndex((one) => isSameAggregate(one, name)) === at)
+  const stores = { archive: Archive.open(context, aggregates), letters: new LetterSources(context) }
   return {
-    select: (feedback) => search(context, aggregate, stores, feedback),
-    apply: async (plan, feedback) => (isMistyped(plan) ? plan : applyPlan(context, plan, stores, feedback)),
+    select: (feedback) => search(context, aggregates, stores, feedback),
+    apply: async (plans, feedback) =>
+      plans.some(isMistyped) ? plans : applyPlans(context, plans, stores, feedback),
     close: () => {
       stores.archive?.close()
       stores.letters.close()

@@ -5,6 +5,7 @@ import type { ConsumerStatus } from '../shared/consumers/consumer-status.js'
 
 /** What one place has of one aggregate. */
 export interface Finding {
+  /** A run has one object for each aggregate, so `===` compares aggregates. */
   readonly aggregate: AggregateName
   readonly place: string
   /** How many events were found, or erased. */
@@ -78,4 +79,20 @@ export function isReached(finding: Pick<Finding, 'gaps'>): boolean {
 
 export function isListed(finding: Finding): boolean {
   return finding.isOnlyChecked !== true || !isReached(finding)
+}
+
+export function selectFindings<Found extends Finding>(
+  findings: readonly Found[],
+  aggregate: AggregateName,
+): Found[] {
+  return findings.filter((finding) => finding.aggregate === aggregate)
+}
+
+export type IsKept = (aggregate: AggregateName, eventId: string) => boolean
+
+export function collectKept(findings: readonly Finding[]): IsKept {
+  const keepers = findings.flatMap(({ aggregate, kept = [] }) =>
+    kept.length > 0 ? { aggregate, ids: new Set(kept) } : [],
+  )
+  return (aggregate, eventId) => keepers.some((one) => one.aggregate === aggregate && one.ids.has(eventId))
 }

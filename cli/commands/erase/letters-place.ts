@@ -9,10 +9,11 @@ import { Removal } from '../shared/consumers/remove-letters.js'
 import type { Plan } from '../shared/consumers/report.js'
 import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
+import { onceEach } from '../shared/deployment/deployment.js'
 import { plural } from '../text.js'
 import type { ReadableTarget, Target } from './consumers-to-search.js'
 import { type Context, type Erasure, whyFailed } from './erasure.js'
-import { emptyFinding, type Finding, notReached, UNKNOWN } from './finding.js'
+import { emptyFinding, type Finding, type IsKept, notReached, UNKNOWN } from './finding.js'
 import type { SeenNames } from './similar-names.js'
 import { type Judge, whoseLetters } from './whose-letters.js'
 
@@ -39,13 +40,14 @@ export class LetterSources {
     this.#context = context
   }
 
+  /** The reader surveys each consumer once, however many aggregates ask. */
   createReader(): ReadLetters {
     const { clients, options, clock } = this.#context
-    return async (consumer) => {
+    return onceEach(async (consumer: Consumer) => {
       const source = this.#sources.get(consumer) ?? new DeadLetters(clients, consumer, options, clock)
       this.#sources.set(consumer, source)
       return { source, survey: await source.survey(), readAt: clock.now() }
-    }
+    })
   }
 
   close(): void {
@@ -88,29 +90,44 @@ export async function searchLetters(
   }
 }
 
-/** Leaves the letters of `awaited` events, and all letters without `--undelivered`. @throws the SDK's error */
+/**
+ * Erases one consumer's letters for all aggregates together, because one aggregate's letters can hide another's. Leaves the
+ * letters of awaited events, and all letters without `--undelivered`.
+ *
+ * @throws the SDK's error
+ */
 export async function eraseLetters(
   context: Context,
-  found: LettersFinding,
-  awaited: ReadonlySet<string>,
+  findings: readonly LettersFinding[],
+  isAwaited: IsKept,
   feedback: Feedback,
-): Promise<Finding> {
-  if (found.look === undefined) return found
-  const { source, target, judge } = found.look
+): Promise<readonly Finding[]> {
+  const looks = findings.flatMap((found) => (found.look ? { ...found.look, found } : []))
+  if (looks[0] === undefined) return findings
+  const { source, target } = looks[0]
   const select = (letters: readonly Letter[]): Letter[] =>
-    judge(letters).ours.filter(({ shown }) => !awaited.has(shown.eventId ?? ''))
+    looks.flatMap(({ judge, found }) =>
+      judge(letters).ours.filter(({ shown }) => !isAwaited(found.aggregate, shown.eventId ?? '')),
+    )
   const { removal, lastSeen, left, gaps } = await removeLetters(context, source, select, feedback)
-  const { doubts, unchecked = [] } = judge(lastSeen)
-  const whys = [
-    ...gaps,
-    ...doubts,
-    ...[...removal.failures].map(
-      ([id, { error }]) => `message ${id}: ${whyFailed(error, context, 'consumer')}`,
-    ),
-    ...(left.length === 0 ? [] : [`${plural(left.length, 'dead letter')} left: run it again`]),
-    ...(await countUndelivered(context, target)).map(explainUndelivered),
-  ]
-  return { ...found, events: removal.removed.size, gaps: [...unchecked, ...whys.map(notReached)] }
+  const waiting = await countUndelivered(context, target)
+  return looks.map(({ judge, found }) => {
+    const count = (letters: readonly Letter[]): number => judge(letters).ours.length
+    const { doubts, unchecked = [] } = judge(lastSeen)
+    const failures = [...removal.failures].filter(([, { letter }]) => count([letter]) > 0)
+    const whys = [
+      ...gaps,
+      ...doubts,
+      ...failures.map(([id, { error }]) => `message ${id}: ${whyFailed(error, context, 'consumer')}`),
+      ...(count(left) === 0 ? [] : [`${plural(count(left), 'dead letter')} left: run it again`]),
+      ...waiting.map(explainUndelivered),
+    ]
+    return {
+      ...found,
+      events: count([...removal.removed.values()]),
+      gaps: [...unchecked, ...whys.map(notReached)],
+    }
+  })
 }
 
 interface Removed {

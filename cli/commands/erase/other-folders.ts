@@ -7,6 +7,7 @@ import {
   type ArchivePass,
   HAS_THE_ID,
   type Line,
+  selectAggregate,
 } from '../../../lib/archive/archive-eraser.js'
 import { paginate } from '../../../lib/aws/paginate.js'
 import { parseSources } from '../../../lib/environment.js'
@@ -37,18 +38,18 @@ export type FoldersFinding = Finding & Remarks & SeenNames
 /** Never throws. */
 export async function searchOtherFolders(
   context: Context,
-  aggregate: AggregateName,
+  aggregates: readonly AggregateName[],
   { progress }: Feedback,
-): Promise<FoldersFinding> {
+): Promise<FoldersFinding[]> {
   const { clients, outbox, options } = context
   const [client, bucket] = [archiveClient(clients), archiveBucket(outbox)]
   const sources = parseSources(outbox.environment)
   const isOfSource = (line: Line): boolean => sources.some((source) => source === line['source'])
-  const similar = new SimilarNames(aggregate)
+  const similar = new SimilarNames(...aggregates)
   const copies: OtherCopy[] = []
-  const gaps: Gap[] = []
+  const findings = aggregates.map((aggregate) => ({ ...emptyFinding(aggregate, PLACE), gaps: [] as Gap[] }))
   const folders = await listFolders(client, bucket).catch((error: unknown) => {
-    gaps.push(explainFailure(context, error, PLACE))
+    for (const { gaps } of findings) gaps.push(explainFailure(context, error, PLACE))
     return []
   })
   for (const folder of folders.filter((one) => one !== archivePrefix(outbox.name))) {
@@ -60,7 +61,7 @@ export async function searchOtherFolders(
         client,
         bucket,
         outboxName: folder.slice(0, -1),
-        aggregate,
+        aggregates,
         since: options.archiveSince,
       })
       const pass = await eraser.search({
@@ -70,13 +71,13 @@ export async function searchOtherFolders(
         },
         isLeft: (line) => !isOfSource(line),
       })
-      gaps.push(...judgeFolder(context, folder, pass))
+      for (const { aggregate, gaps } of findings) gaps.push(...judgeFolder(context, aggregate, folder, pass))
     } catch (error) {
-      gaps.push(explainFailure(context, error, place, FOLDER_DENIED))
+      for (const { gaps } of findings) gaps.push(explainFailure(context, error, place, FOLDER_DENIED))
     }
   }
   client.destroy()
-  return { ...emptyFinding(aggregate, PLACE), isOnlyChecked: true, gaps, copies, otherNames: similar.found }
+  return findings.map((finding) => ({ ...finding, isOnlyChecked: true, copies, otherNames: similar.found }))
 }
 
 function explainFailure(context: Context, error: unknown, place: string, ifDenied?: string): Gap {
@@ -102,7 +103,8 @@ async function isArchive(client: S3Client, Bucket: string, folder: string): Prom
 }
 
 /** A folder is not reached if it has this source's events of the aggregate, or a damaged line with the aggregate's ID. */
-function judgeFolder(context: Context, folder: string, { eventIds, problems }: ArchivePass): Gap[] {
+function judgeFolder(context: Context, aggregate: AggregateName, folder: string, pass: ArchivePass): Gap[] {
+  const { eventIds, problems } = selectAggregate(pass, aggregate)
   const { outbox } = context
   const bucket = archiveBucket(outbox)
   const unread = problems.filter(({ why }) => why !== HAS_THE_ID)

@@ -20,8 +20,9 @@ import { deathInMessage } from '../shared/rows/notices.js'
 import { isOfAggregate } from '../shared/rows/select-rows.js'
 import { plural } from '../text.js'
 import { type Context, type PublishedEvent, whyFailed } from './erasure.js'
-import { emptyFinding, type Finding, type Gap, notReached } from './finding.js'
+import { emptyFinding, type Finding, type Gap, type IsKept, notReached } from './finding.js'
 
+const NOTICES = 'dead-letter queue'
 const BEING_COPIED =
   'the sweeper may be copying them to the archive or into a notice. That can take about an hour. Then run it again'
 
@@ -67,7 +68,7 @@ export async function searchTable(context: Context, aggregate: AggregateName): P
 export async function eraseRows(
   context: Context,
   found: TableFinding,
-  kept: ReadonlySet<string>,
+  isKept: IsKept,
   { isInterrupted }: Feedback,
 ): Promise<Finding> {
   const { options } = context
@@ -77,7 +78,7 @@ export async function eraseRows(
   for (const { eventId, status } of rows) {
     if (isInterrupted()) break
     if (status !== 'published' && options.undelivered !== true) continue
-    if (kept.has(eventId)) continue
+    if (isKept(aggregate, eventId)) continue
     if (await deleteUnlessCopied(context, { ...aggregate, eventId }, status === 'published')) events += 1
     else refused.set(eventId, status)
   }
@@ -178,53 +179,73 @@ async function deleteUnlessCopied(
 }
 
 /** Never throws. */
-export async function searchNotices(context: Context, aggregate: AggregateName): Promise<Finding> {
-  const { events, gaps } = await browseNotices(context, aggregate, 'putBack', () => false).catch(
-    (error: unknown) => ({ events: 0, gaps: [notReached(whyFailed(error, context))] }),
+export async function searchNotices(
+  context: Context,
+  aggregates: readonly AggregateName[],
+): Promise<Finding[]> {
+  const { found, gaps } = await browseNotices(context, aggregates, 'putBack', () => false).catch(
+    (error: unknown) => ({ found: [], gaps: [notReached(whyFailed(error, context))] }),
   )
-  const undelivered = events === 0 ? [] : [plural(events, 'notice')]
-  return { ...emptyFinding(aggregate, 'dead-letter queue'), events, undelivered, gaps }
+  return aggregates.map((aggregate) => {
+    const events = found.filter((owner) => owner === aggregate).length
+    const undelivered = events === 0 ? [] : [plural(events, 'notice')]
+    return { aggregate, place: NOTICES, events, undelivered, gaps }
+  })
 }
 
 /** @throws the SDK's error */
 export async function eraseNotices(
   context: Context,
-  found: Finding,
+  aggregates: readonly AggregateName[],
   { isInterrupted }: Feedback,
-): Promise<Finding> {
+): Promise<Finding[]> {
   const action = context.options.undelivered ? 'delete' : 'putBack'
-  const { events, deleted, gaps } = await browseNotices(context, found.aggregate, action, isInterrupted)
-  const left =
-    events > deleted ? [notReached(`${plural(events - deleted, 'notice')} left: run it again`)] : []
-  return { ...found, events: deleted, gaps: [...gaps, ...left] }
+  const { found, deleted, gaps } = await browseNotices(context, aggregates, action, isInterrupted)
+  return aggregates.map((aggregate) => {
+    const events = deleted.filter((owner) => owner === aggregate).length
+    const left = found.filter((owner) => owner === aggregate).length - events
+    const late = left > 0 ? [notReached(`${plural(left, 'notice')} left: run it again`)] : []
+    return { ...emptyFinding(aggregate, NOTICES), events, gaps: [...gaps, ...late] }
+  })
+}
+
+/** `found` and `deleted` have the aggregate of each notice. */
+interface BrowsedNotices {
+  readonly found: readonly AggregateName[]
+  readonly deleted: readonly (AggregateName | undefined)[]
+  readonly gaps: readonly Gap[]
 }
 
 /** Goes by the key in each notice, and so also finds the notices whose rows are gone. */
 async function browseNotices(
   { clients, outbox, clock }: Context,
-  aggregate: AggregateName,
+  aggregates: readonly AggregateName[],
   action: 'putBack' | 'delete',
   isDone: () => boolean,
-): Promise<{ readonly events: number; readonly deleted: number; readonly gaps: readonly Gap[] }> {
+): Promise<BrowsedNotices> {
   const url = requireResource(outbox, 'deadLetterQueueUrl')
-  const seen = new Set<string | undefined>()
-  let events = 0
-  const { deleted, isCut } = await browseQueue(clients, {
+  const seen = new Map<string | undefined, AggregateName | undefined>()
+  const deleted: (AggregateName | undefined)[] = []
+  const { isCut } = await browseQueue(clients, {
     url,
     maxMessages: MAX_BROWSED_MESSAGES,
     clock,
     isDone,
     visit: ({ MessageId, Body }) => {
-      seen.add(MessageId)
       const death = deathInMessage(Body, outbox)
-      if (death === undefined || !isOfAggregate(death, aggregate)) return 'putBack'
-      events += 1
-      return action
+      const owner = death && aggregates.find((aggregate) => isOfAggregate(death, aggregate))
+      seen.set(MessageId, owner)
+      return owner === undefined ? 'putBack' : action
     },
+    onDeleted: ({ MessageId }) => deleted.push(seen.get(MessageId)),
   })
-  const queue = { url, isFifo: false, seen: seen.size - deleted }
-  const confirmation = { clock, waits: deleted > 0, isStopped: isDone }
+  const queue = { url, isFifo: false, seen: seen.size - deleted.length }
+  const confirmation = { clock, waits: deleted.length > 0, isStopped: isDone }
   const isWhole = !isCut && (await confirmEmpty(clients, queue, confirmation)) === 0
   const gap = notReached('did not see every message: there are too many, or someone else is reading them')
-  return { events, deleted, gaps: isWhole ? [] : [gap] }
+  return {
+    found: [...seen.values()].filter((owner) => owner !== undefined),
+    deleted,
+    gaps: isWhole ? [] : [gap],
+  }
 }

@@ -1,23 +1,24 @@
 // Searches every place, and changes nothing. The table and the archive come first, because the events' sources lead to
-// the consumers.
+// the consumers. The archive and each dead-letter queue are read once for all aggregates.
 
 import type { AggregateName } from '../arguments.js'
 import type { Feedback } from '../operation.js'
-import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment, onceEach } from '../shared/deployment/deployment.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
-import type { Archive } from './archive-places.js'
+import type { Archive, ArchiveFinding } from './archive-places.js'
 import { type ConsumerFindings, searchConsumers } from './consumer-places.js'
 import { type ConsumersToSearch, findConsumersToSearch } from './consumers-to-search.js'
 import type { Context, Erasure } from './erasure.js'
-import { type Finding, type Gap, isListed, type OtherCopy } from './finding.js'
+import { type Finding, type Gap, isListed, type OtherCopy, selectFindings } from './finding.js'
 import { type FormerPlaces, inspectFormerPlaces, judgeFormerPlace } from './former-places.js'
-import type { LetterSources } from './letters-place.js'
+import type { LetterSources, ReadLetters } from './letters-place.js'
 import { listOtherCopies, readDeployedCopies } from './other-copies.js'
-import { searchOtherFolders } from './other-folders.js'
+import { type FoldersFinding, searchOtherFolders } from './other-folders.js'
 import { searchNotices, searchTable, type TableFinding } from './outbox-places.js'
 import type { Result } from './result.js'
 import { findSimilarNames } from './similar-names.js'
 import { countUnsearched } from './unsearched-consumers.js'
+import { isSameAggregate } from './whose-letters.js'
 
 /** The clients that stay open from the search to the end of the erasure. */
 export interface Stores {
@@ -28,45 +29,72 @@ export interface Stores {
 export interface Plan extends Result {
   readonly erasure: Erasure
   readonly consumers: ConsumersToSearch
-  readonly places: Places
+  readonly places: OutboxFindings & ConsumerFindings & { readonly former: readonly Finding[] }
 }
 
-interface Places extends ConsumerFindings {
+interface OutboxFindings {
   readonly table: readonly TableFinding[]
   readonly notices: readonly Finding[]
-  readonly archive: readonly Finding[]
-  readonly folders: readonly Finding[]
-  readonly former: readonly Finding[]
+  readonly archive: readonly ArchiveFinding[]
+  readonly folders: readonly FoldersFinding[]
+}
+
+/** What the aggregates' searches share. */
+interface Shared extends OutboxFindings {
+  readonly aggregates: readonly AggregateName[]
+  readonly readDeployed: (sources: readonly string[]) => Promise<Deployed>
+  readonly readLetters: ReadLetters
 }
 
 /** @throws the SDK's error when the table cannot be read. Any other place reports an error as a gap. */
 export async function search(
   context: Context,
-  aggregate: AggregateName,
+  aggregates: readonly AggregateName[],
   stores: Stores,
   feedback: Feedback,
-): Promise<Plan> {
-  const table = [await searchTable(context, aggregate)]
-  const archive = stores.archive ? [await stores.archive.search(feedback)] : []
-  const folders = stores.archive ? [await searchOtherFolders(context, aggregate, feedback)] : []
-  const notices = [await searchNotices(context, aggregate)]
+): Promise<Plan[]> {
   const deployment = createDeployment(context.clients, context.outbox)
+  const table: TableFinding[] = []
+  for (const aggregate of aggregates) table.push(await searchTable(context, aggregate))
+  const shared: Shared = {
+    aggregates,
+    table,
+    archive: (await stores.archive?.search(feedback)) ?? [],
+    folders: stores.archive ? await searchOtherFolders(context, aggregates, feedback) : [],
+    notices: await searchNotices(context, aggregates),
+    readDeployed: onceEach(
+      (sources) => readDeployed(context, deployment, sources),
+      (sources) => JSON.stringify(sources),
+    ),
+    readLetters: stores.letters.createReader(),
+  }
+  const plans: Plan[] = []
+  for (const aggregate of aggregates) plans.push(await planAggregate(context, aggregate, shared, feedback))
+  return plans
+}
+
+async function planAggregate(
+  context: Context,
+  aggregate: AggregateName,
+  shared: Shared,
+  feedback: Feedback,
+): Promise<Plan> {
+  const table = selectFindings(shared.table, aggregate)
+  const archive = selectFindings(shared.archive, aggregate)
+  const folders = selectFindings(shared.folders, aggregate)
+  const notices = selectFindings(shared.notices, aggregate)
 
   const events = [...table, ...archive].flatMap(({ published }) => published)
   const erasure = { ...context, aggregate, published: new Map(events.map((event) => [event.eventId, event])) }
-  const deployed = await readDeployed(context, deployment, listUnlistedSources(context, events))
+  const deployed = await shared.readDeployed(listUnlistedSources(context, events))
   const { consumers } = deployed
   const former = deployed.former.places.map((place) => judgeFormerPlace(erasure, place))
-  const { unlisted, listed, queues } = await searchConsumers(
-    erasure,
-    consumers,
-    stores.letters.createReader(),
-    feedback,
-  )
+  const { unlisted, listed, queues } = await searchConsumers(erasure, consumers, shared.readLetters, feedback)
 
   const found = [unlisted, table, notices, listed, archive, folders, queues, former].flat().filter(isListed)
   const hasEvents = found.some((finding) => finding.events > 0)
   const names = [...archive, ...folders, ...listed].flatMap(({ otherNames }) => otherNames)
+  const similar = hasEvents ? [] : await findSimilarNames(context, aggregate, names)
   const remarks = [...folders, consumers, deployed.former]
   return {
     aggregate,
@@ -76,7 +104,8 @@ export async function search(
       context,
       [deployed, ...remarks].flatMap(({ copies }) => copies),
     ),
-    similar: hasEvents ? [] : await findSimilarNames(context, aggregate, names),
+    // A similar name that the user has given too cannot be missed.
+    similar: similar.filter((name) => !shared.aggregates.some((given) => isSameAggregate(given, name))),
     erasure,
     consumers,
     places: { unlisted, table, notices, listed, archive, folders, queues, former },

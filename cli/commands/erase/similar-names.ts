@@ -33,14 +33,14 @@ export async function findSimilarNames(
  * or the case of the type or of a UUID.
  */
 export class SimilarNames {
-  readonly #given: AggregateName
+  readonly #given: ReadonlySet<string>
   readonly #readings: readonly AggregateName[]
   readonly #wanted: ReadonlySet<string>
   readonly #found: Map<string, AggregateName> = new Map()
 
-  constructor(given: AggregateName) {
-    this.#given = given
-    this.#readings = readingsOf(given)
+  constructor(...given: readonly AggregateName[]) {
+    this.#given = new Set(given.map(exactKey))
+    this.#readings = given.flatMap(readingsOf)
     this.#wanted = new Set(this.#readings.map(looseKey))
   }
 
@@ -51,7 +51,7 @@ export class SimilarNames {
   /** Call this for any aggregate that has an event. */
   note({ aggregateType, aggregateId }: AggregateName): void {
     const name = { aggregateType, aggregateId }
-    if (this.#wanted.has(looseKey(name)) && exactKey(name) !== exactKey(this.#given))
+    if (this.#wanted.has(looseKey(name)) && !this.#given.has(exactKey(name)))
       this.#found.set(exactKey(name), name)
   }
 
@@ -71,7 +71,7 @@ export class SimilarNames {
       LOST_ENDINGS.map((ending) => ({ aggregateType, aggregateId: aggregateId + ending })),
     )
     const distinct = new Map([...tries, ...padded].map((name) => [exactKey(name), name]))
-    distinct.delete(exactKey(this.#given))
+    for (const key of this.#given) distinct.delete(key)
     await mapConcurrently(
       [...distinct.values()],
       async (aggregate) => {

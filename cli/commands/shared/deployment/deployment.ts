@@ -182,7 +182,7 @@ export function once<T>(read: () => Promise<T>): () => Promise<T> {
   return onceEach<void, Promise<T>>(read, () => undefined)
 }
 
-function onceEach<Input, T>(
+export function onceEach<Input, T>(
   read: (input: Input) => T,
   toKey: (input: Input) => unknown = (input) => input,
 ): (input: Input) => T {

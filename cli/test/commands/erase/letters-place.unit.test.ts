@@ -36,8 +36,8 @@ function setUp(owners: readonly string[]) {
     }
     const read = new LetterSources(erasure).createReader()
     const found = await searchLetters(erasure, target, read, judgeBySource(erasure, target))
-    const erased = await eraseLetters(erasure, found, new Set(), UNATTENDED)
-    return { events: erased.events, gaps: listNotReached(erased) }
+    const [erased] = await eraseLetters(erasure, [found], () => false, UNATTENDED)
+    return erased && { events: erased.events, gaps: listNotReached(erased) }
   }
   return { ...setup, erase }
 }

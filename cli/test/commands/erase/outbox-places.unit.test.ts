@@ -38,7 +38,7 @@ async function setUp(first: ReturnType<typeof row>[], options: { undelivered?: t
   }
   const found = await searchTable(context, aggregate)
   const erase = async () => {
-    const erased = await eraseRows(context, found, new Set(), UNATTENDED)
+    const erased = await eraseRows(context, found, () => false, UNATTENDED)
     return { events: erased.events, gaps: listNotReached(erased) }
   }
   return { found, erase, rows }

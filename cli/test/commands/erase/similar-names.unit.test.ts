@@ -37,6 +37,6 @@ it.each([
   const found = [{ ...emptyFinding(aggregate, 'table'), gaps: gaps.map(notReached) }]
   const plan = { aggregate, found, gaps: [], copies: [], similar: [customer('7 ')] }
   const printer = createPrinter({ clients: source.clients, outbox, options: { dryRun: true }, clock })
-  const { lines, isFailed } = printer.dryRun(plan)
+  const { lines, isFailed } = printer.dryRun([plan])
   expect([isFailed, lines.at(-1)?.includes('If not, you are done')]).toEqual([true, isDone])
 })
