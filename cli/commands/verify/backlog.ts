@@ -6,8 +6,6 @@ import type { Backlog } from '../shared/consumers/queue-backlog.js'
 import { plural } from '../text.js'
 import type { UnknownReason } from './unknown-reasons.js'
 
-export { readBacklog } from '../shared/consumers/queue-backlog.js'
-
 /** How many of the outstanding events are certainly lost. Each held event explains one of the queue's messages. */
 export function countShortfall(outstanding: number, held: number, backlog: Backlog): number {
   const { queued, undelivered, isOnBus } = backlog

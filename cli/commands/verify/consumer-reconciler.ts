@@ -21,8 +21,6 @@ import { Tally } from './tally.js'
 import type { UnknownCode } from './unknown-reasons.js'
 import { wasDue } from './verdict.js'
 
-export { MAX_TRANSIT_MS }
-
 const FIRST_PAUSE_MS = 1_000
 const LONGEST_PAUSE_MS = 15_000
 

@@ -1,1 +1,0 @@
-export { readQueueCutoff } from '../shared/consumers/queue-cutoff.js'
