@@ -9,6 +9,7 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { CodeBuildStep, CodePipeline, CodePipelineSource, ShellStep } from 'aws-cdk-lib/pipelines'
+import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
@@ -16,7 +17,7 @@ import { signIn } from '../../cli/test/commands/set-up.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { runCli, runInShop } from '../support/cli/run-cli.js'
-import { mail, shipping } from './guide-shop-events.js'
+import { mail, orderPlaced, shipping } from './guide-shop-events.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
 const DEPLOY = 'docs/guide/08-deploy.md'
@@ -173,5 +174,27 @@ describe("the guide's on-call role", () => {
     expect(await type('redrive --all --consumer Mail --stack Media --yes')).toContain('1 redriven')
     for (const command of ['pause --consumer', 'resume --consumer', 'recover'])
       await type(`${command} Mail --stack Media --yes`)
+  })
+})
+
+it("the check's role can verify another app's consumer once that app has granted it", async () => {
+  const verifyAfter = async (sample: string) => {
+    const app = new App()
+    const stack = new Stack(app, 'Finance')
+    const books = defineConsumer('Books', { events: [orderPlaced], effects: 'transaction' })
+    const consumer = new OutboxConsumer(stack, 'Books', books, {
+      eventBus: EventBus.fromEventBusName(stack, 'Bus', cloud.physicalId('Shop/Outbox/EventBus')),
+      source: 'shop.orders',
+      handler: handlerFunction(stack),
+    })
+    runSample(stack, sample, { consumer, verifierRoleName: cloud.physicalId('Shop/Outbox/VerifierRole') })
+    await cloud.deploy(app.synth().directory)
+    return runInShop(cloud, ['verify'])
+  }
+  await signIn(cloud, 'Shop/Outbox/Verifier')
+  expect(await verifyAfter('')).toMatchObject({ code: 1 })
+  expect(await verifyAfter(sampleWith(DEPLOY, 'consumer.grantVerify'))).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/^Books /m),
   })
 })

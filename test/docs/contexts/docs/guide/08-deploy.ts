@@ -4,3 +4,4 @@ import { orderPlaced } from '../idempotency.js'
 export { ordersFunction, shipments, shippingFunction } from '../../README.js'
 
 export const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })
+export declare const verifierRoleName: string
