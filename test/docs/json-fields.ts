@@ -12,7 +12,13 @@ const DOCUMENT = 'the document'
 /** The fields that the docs may mark with `?`. A run need not have them, so the compiler checks their names. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
   erase: ['otherConsumers'] satisfies (keyof EraseDocument)[],
-  status: ['customBus', 'leftBehind', 'notSearched', 'foreignConsumers'] satisfies (keyof Status)[],
+  status: [
+    'customBus',
+    'leftBehind',
+    'notSearched',
+    'foreignConsumers',
+    'overdueAge',
+  ] satisfies (keyof Status)[],
   doctor: ['mend', 'isWarning', 'leftover'] satisfies (keyof Finding)[],
   history: ['isIgnored'] satisfies (keyof ConsumerOutcome)[],
 }
