@@ -92,6 +92,15 @@ it('keeps the row until the former queue of a consumer that takes it is recovere
   expect((await run('erase Thing/left --yes --undelivered')).out).toContain('Erased the events')
 })
 
+it("keeps only the rows of the aggregate whose source leads to a consumer's former queue", async () => {
+  await publish('listed', 'shop')
+  await publish('kept', 'parcels')
+  await addMessage(former.parcels, {})
+  const { code, out } = await run('erase Thing/listed Thing/kept --yes')
+  expect([code, out.match(/(?<=^table +)\d/gm)]).toEqual([1, ['1', '0']])
+  expect(out).toMatch(/Thing\/kept is not complete.*\nErased the events of 1 of 2 aggregates. Not complete/)
+})
+
 it('leaves a letter without a source that has the ID of its event, but another type', async () => {
   const event = await publish('forwarded', 'returns')
   await addMessage(
