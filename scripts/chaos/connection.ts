@@ -1,6 +1,7 @@
 import { DisableRuleCommand, EnableRuleCommand, EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { EventBridgeV2Client, UpdateSubscriberCommand } from '@aws-sdk/client-eventbridgev2'
 import type { LocalCloud } from 'serverless-outbox/local'
+import { type ConsumerPaths, pathsOf } from './consumers.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 
@@ -10,16 +11,16 @@ export function hasSubscribers(cloud: LocalCloud): boolean {
 
 /**
  * Switches a consumer's rule or subscriber on or off, as a person would in the AWS console.
- * @param id the consumer's construct ID
+ * @param consumer its construct ID in the outbox, or its paths
  * @param ResumePosition with `LATEST`, a subscriber misses what came meanwhile, as a rule does
  */
 export async function setConnected(
   cloud: LocalCloud,
-  id: string,
+  consumer: string | ConsumerPaths,
   isOn: boolean,
   ResumePosition: 'LAST_PROCESSED' | 'LATEST' = 'LAST_PROCESSED',
 ): Promise<void> {
-  const path = `Chaos/Outbox/${id}`
+  const path = (typeof consumer === 'string' ? pathsOf(consumer) : consumer).consumer
   const subscriber = cloud.resources(SUBSCRIBER).find((one) => one.constructPath?.startsWith(`${path}/`))
   if (subscriber !== undefined) {
     const client = new EventBridgeV2Client(cloud.clientConfig)

@@ -26,12 +26,15 @@ import { type Bundle, chaosFunction } from './stack.js'
 type Part =
   'handler' | 'table' | 'keeper' | 'mapping' | 'queue' | 'deadLetterQueue' | 'undeliveredQueue' | 'bucket'
 
-/** Construct paths of a consumer's resources. */
-export function pathsOf(name: string, id: string = name): Record<Part, string> {
-  const consumer = `Chaos/Outbox/${id}`
+export type ConsumerPaths = Record<Part | 'consumer', string>
+
+/** Construct paths of a consumer's resources. @param stack only if the consumer is not in the outbox's stack */
+export function pathsOf(name: string, id: string = name, stack?: string): ConsumerPaths {
+  const consumer = `${stack ?? 'Chaos/Outbox'}/${id}`
   return {
-    handler: `Chaos/${name}Handler`,
-    table: `Chaos/${name}Table`,
+    consumer,
+    handler: `${stack ?? 'Chaos'}/${name}Handler`,
+    table: `${stack ?? 'Chaos'}/${name}Table`,
     keeper: `${consumer}/Keeper`,
     mapping: `${consumer}/Mapping`,
     queue: `${consumer}/Queue`,
@@ -71,10 +74,10 @@ export async function addChaosConsumer(
   outbox: TransactionalOutbox,
   bundle: Bundle,
   name: ConsumerName,
-  { seed, prefix = name, ...shape }: Shape & { readonly seed?: number },
+  { seed, scope, prefix = name, ...shape }: Shape & { readonly seed?: number; readonly scope?: Stack },
 ): Promise<void> {
   const { id = name, consumerName = name, fifo = name === 'Fifo', retry = {}, hold = {}, timeout } = shape
-  const stack = Stack.of(outbox)
+  const stack = scope ?? Stack.of(outbox)
   const table = new Table(stack, `${prefix}Table`, {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     billingMode: BillingMode.PAY_PER_REQUEST,
@@ -92,7 +95,7 @@ export async function addChaosConsumer(
   if (shape.isRemoved === true) return
 
   const inbox = { table, keys: { partitionKey: 'pk' } }
-  const common = { handler, consumerName, inbox }
+  const common = { handler, consumerName, inbox, scope }
   if (retry !== false && (seed === undefined || (seed + CONSUMERS.indexOf(name)) % 2 === 0)) {
     const definitions = shape.takesReminders ? WITH_REMINDERS : DEFINITIONS
     if (name === 'Hold') outbox.addConsumer(DEFINITIONS.Hold, { ...common, id, retry, hold })
@@ -120,9 +123,13 @@ export function answerHandler(caller: string, answer: (eventId: string) => Answe
 }
 
 /** For each aggregate, its effects in order. */
-export async function effectsOf(cloud: LocalCloud, name: ConsumerName): Promise<Effect[][]> {
+export async function effectsOf(
+  cloud: LocalCloud,
+  name: ConsumerName,
+  paths: ConsumerPaths = pathsOf(name),
+): Promise<Effect[][]> {
   const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
-  const TableName = cloud.physicalId(pathsOf(name).table)
+  const TableName = cloud.physicalId(paths.table)
   const lists: Effect[][] = []
   try {
     for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true }))

@@ -195,3 +195,23 @@ if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
     expect(Math.min(byAlarm, byDoctor)).toBeGreaterThan(0)
     expect(code).toBe(1)
   })
+
+// A run with the hourly check takes minutes too.
+if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
+  it.each(['classic', 'custom'])(
+    'the hourly check reports exactly the lost events on a %s bus, until their repair',
+    async (bus) => {
+      const out: string[] = []
+      const errors: string[] = []
+      const code = await chaosCommand(`--only losses --events 10 --seed 4 --bus ${bus} --json`.split(' '), {
+        out: (line) => out.push(line),
+        error: (line) => errors.push(line),
+      })
+      expect(errors.at(-1), errors.join('\n')).toMatch(/^The losses' part took/)
+      const { losses } = JSON.parse(out.join(''))
+      expect(losses).toMatchObject({ hours: 31, byHourlyAlarm: 8, overlooked: 0, accused: 0, notOnce: 0 })
+      expect(losses.slowestMinutes).toBeLessThanOrEqual(120)
+      expect(code).toBe(0)
+    },
+    900_000,
+  )

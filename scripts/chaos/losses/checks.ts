@@ -7,14 +7,17 @@ export type Deliveries = Readonly<Record<ConsumerName, readonly string[]>>
 
 export const NOTHING: Deliveries = byConsumer(() => [])
 
-/** The runbook's sections for the alarms of the nightly check. */
-export const NIGHTLY_ALARMS = { missing: 'events-missing', failing: 'verify-failing' } as const
+/** The runbook's sections for the alarms of the nightly or hourly check. */
+export const CHECK_ALARMS = { missing: 'events-missing', failing: 'verify-failing' } as const
 
 export interface LossesResult {
   committed: number
   traffic: number
   quietNights: number
   byAlarm: number
+  hours: number
+  byHourlyAlarm: number
+  slowestMinutes: number
   /** Deliveries that were held or queued while `verify` looked at the healthy system. */
   waiting: number
   lost: number
@@ -37,6 +40,9 @@ export class LossChecks implements LossesReport {
     traffic: 0,
     quietNights: 0,
     byAlarm: 0,
+    hours: 0,
+    byHourlyAlarm: 0,
+    slowestMinutes: 0,
     waiting: 0,
     lost: 0,
     overlooked: 0,
@@ -53,11 +59,20 @@ export class LossChecks implements LossesReport {
     this.result.lost += count
     for (const name of CONSUMERS) {
       const named = consumers.find((one) => one.name === name)?.missing.map(({ eventId }) => eventId) ?? []
-      this.#count('overlooked', `${when}, verify did not name for ${name}`, without(lost[name], named))
-      this.#count('accused', `${when}, verify wrongly named for ${name}`, without(named, lost[name]))
+      this.compareNamed(when, name, { named, lost: lost[name], due: lost[name] })
     }
     this.problems.push(...errors)
     if (code !== Math.min(count, 1)) this.problems.push(`${when}, verify exited with ${code}`)
+  }
+
+  /** Every `due` event must be named, and only `lost` ones may be. */
+  compareNamed(
+    when: string,
+    name: ConsumerName,
+    { named, lost, due }: Record<'named' | 'lost' | 'due', readonly string[]>,
+  ): void {
+    this.#count('overlooked', `${when}, verify did not name for ${name}`, without(due, named))
+    this.#count('accused', `${when}, verify wrongly named for ${name}`, without(named, lost))
   }
 
   /** The check must run once, count exactly the lost deliveries, and raise its alarm only for them. Returns whether it did. */
@@ -71,7 +86,7 @@ export class LossChecks implements LossesReport {
     const [run] = runs
     if (runs.length !== 1 || !run?.completed || run.missing !== lost)
       this.problems.push(`${when}, ${lost} deliveries were lost, and the check gave ${JSON.stringify(runs)}`)
-    if (ringing.join() !== (lost > 0 ? NIGHTLY_ALARMS.missing : ''))
+    if (ringing.join() !== (lost > 0 ? CHECK_ALARMS.missing : ''))
       this.problems.push(`${when}, ${ringing.join(' and ') || 'no alarm'} rang`)
     return this.problems.length === before
   }

@@ -1,8 +1,8 @@
 import { Duration, Stack } from 'aws-cdk-lib'
-import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
 import type { ConsumerRetryProps } from 'serverless-outbox/cdk'
-import { addChaosConsumer } from '../consumers.js'
+import { addChaosConsumer, type ConsumerPaths, pathsOf } from '../consumers.js'
 import { CONSUMERS, type ConsumerName } from '../protocol.js'
 import type { AddTargets, ChaosStack } from '../stack.js'
 
@@ -11,6 +11,13 @@ export const REMINDED: readonly ConsumerName[] = CONSUMERS.filter((name) => name
 
 /** The consumer that a deployment adds on the second night. */
 export const ADDED = 'Added'
+
+/** The second stack. Only `Hold` is in it: a consumer there is not owed the reminders of a writer that goes first. */
+const TEAM = 'Team'
+
+export function locate(name: string): ConsumerPaths {
+  return pathsOf(name, name, name === 'Hold' ? TEAM : undefined)
+}
 
 const FAST_RETRY: ConsumerRetryProps = { backoffBase: Duration.seconds(30), backoffCap: Duration.minutes(2) }
 const SLOW_RETRY: ConsumerRetryProps = { backoffBase: Duration.minutes(5), backoffCap: Duration.minutes(5) }
@@ -21,28 +28,40 @@ export function lossesStack(seed: number): Omit<ChaosStack, 'bus'> {
   return { props, addTargets: addRelease(1) }
 }
 
+/** The hourly check needs an archive. Half of the seeds that have one run it instead of the nights. */
+export function isHourly(seed: number): boolean {
+  return seed % 4 === 0
+}
+
 /** The second release adds the type `Reminder` to the writer and the consumers, and its writer goes live first. */
 export function addRelease(release: 1 | 2, retry: ConsumerRetryProps = FAST_RETRY): AddTargets {
   return async (outbox, bundle) => {
     const writer = Stack.of(outbox).node.findChild('Writer') as LambdaFunction
     writer.addEnvironment('RELEASE', String(release))
     for (const name of CONSUMERS) {
+      const scope = name === 'Hold' ? new Stack(outbox.node.root, TEAM) : undefined
       await addChaosConsumer(outbox, bundle, name, {
+        scope,
         retry,
         hold: { retryAfter: Duration.minutes(2) },
         takesReminders: release === 2 && REMINDED.includes(name),
         keepsTotal: name === 'Standard',
       })
-      outbox.node.findChild(name).node.addDependency(writer)
+      if (scope === undefined) outbox.node.findChild(name).node.addDependency(writer)
     }
   }
 }
 
-/** Turns the nightly check on. Sweeps become rare, because each invocation takes real time. */
+/** Each invocation takes real time. */
+const RARE_SWEEPS = { interval: Duration.hours(1) }
+
+/** Turns the nightly check on. */
 export function nightlyProps(checkAt: number): ChaosStack['props'] {
   const timeOfDay = new Date(checkAt).toISOString().slice(11, 16)
-  return { verify: { timeOfDay }, sweeper: { interval: Duration.hours(1) } }
+  return { verify: { timeOfDay }, sweeper: RARE_SWEEPS }
 }
+
+export const HOURLY_PROPS: ChaosStack['props'] = { verify: { hourly: true }, sweeper: RARE_SWEEPS }
 
 /** The second release with fewer retries and fewer runs of the keepers, so that days pass quickly. */
 export function addNightlyRelease({ hasAdded }: { readonly hasAdded: boolean }): AddTargets {
@@ -56,8 +75,17 @@ export function addNightlyRelease({ hasAdded }: { readonly hasAdded: boolean }):
         consumerName: ADDED,
         retry,
       })
-    for (const construct of outbox.node.findAll())
+    for (const construct of outbox.node.root.node.findAll())
       if (construct instanceof CfnSchedule && construct.node.path.includes('KeeperSchedule'))
         construct.scheduleExpression = 'rate(1 day)'
+  }
+}
+
+/** The nights' first release. Another `build` gives every function in both stacks a new version. */
+export function addHourlyRelease(build: number): AddTargets {
+  return async (outbox, bundle) => {
+    await addNightlyRelease({ hasAdded: false })(outbox, bundle)
+    for (const construct of outbox.node.root.node.findAll())
+      if (construct instanceof LambdaFunction) construct.addEnvironment('BUILD', String(build))
   }
 }

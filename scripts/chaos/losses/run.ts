@@ -3,13 +3,14 @@ import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { setConnected } from '../connection.js'
-import { effectsOf, pathsOf, totalOf } from '../consumers.js'
+import { effectsOf, totalOf } from '../consumers.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
 import { type ChaosCloud, FUNCTIONS } from '../stack.js'
 import { type Deliveries, LossChecks, type LossesReport, NOTHING } from './checks.js'
-import { addRelease, REMINDED } from './consumers.js'
+import { addRelease, isHourly, locate, REMINDED } from './consumers.js'
+import { Hours } from './hours.js'
 import { Nights } from './nights.js'
 import { LossesSystem } from './system.js'
 
@@ -28,6 +29,7 @@ export class LossesRun {
   readonly #chaos: ChaosCloud
   readonly #cloud: LocalCloud
   readonly #events: number
+  readonly #isHourly: boolean
   readonly #log: Log
   readonly #random: () => number
   readonly #load: Load
@@ -39,6 +41,7 @@ export class LossesRun {
     this.#chaos = chaos
     this.#cloud = chaos.cloud
     this.#events = events
+    this.#isHourly = isHourly(seed)
     this.#log = log
     this.#random = seededRandom(seed)
     this.#load = new Load(seed, events)
@@ -64,9 +67,10 @@ export class LossesRun {
       await this.#repair('After the writer went first', await this.#deployWriterFirst())
       const { complete } = await this.#system.verify('After the repairs', NOTHING)
       if (!complete) this.#checks.problems.push('After the repairs, verify was not complete')
-      // The nights have a timetable, and cannot wait for a sweep to mark a row.
+      // The nights and hours have a timetable, and cannot wait for a sweep to mark a row.
       endDuplicates()
-      await new Nights(this.#system, this.#log).run([some, others])
+      const Ending = this.#isHourly ? Hours : Nights
+      await new Ending(this.#system, this.#log).run([some, others])
       await this.#checkTheEnd()
     } finally {
       this.#system.close()
@@ -103,17 +107,17 @@ export class LossesRun {
       `losses, purged: ${purged.join(', ') || 'none'}; switched off: ${switchedOff.join(', ') || 'none'}`,
     )
     await this.#setReading(purged, false)
-    for (const name of switchedOff) await setConnected(cloud, name, false)
+    for (const name of switchedOff) await setConnected(cloud, locate(name), false)
     await cloud.clock.advance('1m')
     const lost = await this.#wave('Booked')
     const sqs = new SQSClient(cloud.clientConfig)
     await Promise.all(
       purged.map((name) =>
-        sqs.send(new PurgeQueueCommand({ QueueUrl: cloud.physicalId(pathsOf(name).queue) })),
+        sqs.send(new PurgeQueueCommand({ QueueUrl: cloud.physicalId(locate(name).queue) })),
       ),
     ).finally(() => sqs.destroy())
     await this.#setReading(purged, true)
-    for (const name of switchedOff) await setConnected(cloud, name, true, 'LATEST')
+    for (const name of switchedOff) await setConnected(cloud, locate(name), true, 'LATEST')
     await cloud.clock.advance('1m')
     await this.#wave('Booked')
     return byConsumer(() => lost)
@@ -143,14 +147,14 @@ export class LossesRun {
   async #checkTheEnd(): Promise<void> {
     const [cloud, checks] = [this.#cloud, this.#checks]
     for (const name of CONSUMERS)
-      checks.tookEffect(name, this.#system.owed[name], await effectsOf(cloud, name))
+      checks.tookEffect(name, this.#system.owed[name], await effectsOf(cloud, name, locate(name)))
     checks.totalled(await totalOf(cloud, 'Standard'), this.#system.owed.Standard.length)
     checks.result.conflicts = cloud.faults.applied().filter(({ kind }) => kind === 'conflict').length
   }
 
   async #setReading(consumers: readonly ConsumerName[], Enabled: boolean): Promise<void> {
     const lambda = new LambdaClient(this.#cloud.clientConfig)
-    const mappings = consumers.map((name) => this.#cloud.physicalId(pathsOf(name).mapping))
+    const mappings = consumers.map((name) => this.#cloud.physicalId(locate(name).mapping))
     await Promise.all(
       mappings.map((UUID) => lambda.send(new UpdateEventSourceMappingCommand({ UUID, Enabled }))),
     ).finally(() => lambda.destroy())

@@ -1,11 +1,12 @@
 import type { Verification } from '../../../cli/commands/verify/verification.js'
 import { Operator } from '../../demo/operator.js'
 import { WriterClients } from '../clients.js'
-import { answerHandler, pathsOf } from '../consumers.js'
+import { answerHandler } from '../consumers.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName, type PlannedWrite } from '../protocol.js'
 import { runOutbox } from '../run-outbox.js'
 import type { ChaosCloud } from '../stack.js'
 import type { Deliveries, LossChecks } from './checks.js'
+import { locate } from './consumers.js'
 
 const MAX_WAIT_MINUTES = 60
 
@@ -36,7 +37,7 @@ export class LossesSystem {
   /** Makes the consumer's handler follow `answer`. */
   steerHandler(name: string): void {
     const { cloud } = this.chaos
-    cloud.intercept(answerHandler(cloud.logicalId(pathsOf(name).handler), (id) => this.answer(id, name)))
+    cloud.intercept(answerHandler(cloud.logicalId(locate(name).handler), (id) => this.answer(id, name)))
   }
 
   /** Returns the events' IDs. */
@@ -73,7 +74,7 @@ export class LossesSystem {
   }
 
   readDepth(name: string): Promise<number> {
-    return this.#console.depth(this.chaos.cloud.physicalId(pathsOf(name).queue))
+    return this.#console.depth(this.chaos.cloud.physicalId(locate(name).queue))
   }
 
   async awaitPublication(): Promise<void> {
