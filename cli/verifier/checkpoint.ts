@@ -14,7 +14,9 @@ import type { VerifyContext } from '../commands/verify/options.js'
 /** An event that a consumer misses, or may still turn out to miss. */
 export interface OpenEvent extends RowIdentity {
   readonly publishedAt: number
-  /** The consumers that are known to miss the event. */
+  /** The consumers that have no final result. */
+  readonly openFor: readonly string[]
+  /** Those that are known to miss the event. */
   readonly missedBy: readonly string[]
 }
 

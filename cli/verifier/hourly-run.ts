@@ -11,7 +11,7 @@
 import { groupBy } from '../../lib/util/collections.js'
 import { errorLine } from '../commands/errors.js'
 import { aggregateWord, outboxCommand } from '../commands/printed-command.js'
-import { parseRetention } from '../commands/shared/rows/retention-periods.js'
+import { parseRetention, type Span } from '../commands/shared/rows/retention-periods.js'
 import { isoTime, plural, shellWord } from '../commands/text.js'
 import type { Continuation } from '../commands/verify/continuation.js'
 import type { VerifyContext } from '../commands/verify/options.js'
@@ -73,6 +73,7 @@ export async function runHourly(
     ...(rows.hasExpired && stored
       ? ['The check was so far behind that events may have left the table unchecked.']
       : []),
+    ...(rows.unscanned ? [describeUnscanned(rows.unscanned)] : []),
     ...(await store.save(next).then(
       (isSaved) =>
         isSaved ? [] : ['Another run has saved its checkpoint meanwhile, so this run saved none.'],
@@ -99,8 +100,7 @@ function carryOverUnchecked(open: OpenEvents, events: readonly OpenEvent[], find
     const results = findings.verification.consumers.filter((consumer) => consumer.name === name)
     return results.length === 0 ? isPartial : results.some(({ error }) => error !== null)
   }
-  for (const event of events)
-    if (isPartial || event.missedBy.some(isUnchecked)) open.carryOver(event, isUnchecked)
+  for (const event of events) open.carryOver(event, isUnchecked)
 }
 
 /**
@@ -140,15 +140,20 @@ function describeOverflow({ until }: Checkpoint, { counts }: OpenEvents): string
   return `Too many events are open, so the next run starts at ${isoTime(until)} again: ${consumers.join(', ')}. Let the waiting events be handled, redrive or drop the dead ones, and resend the missing ones.`
 }
 
+function describeUnscanned({ from, to }: Span): string {
+  const command = outboxCommand(`verify --since ${isoTime(from)} --until ${isoTime(to + 1)}`)
+  return `The archive was off for some events, and the table is too large to scan here. Check them with \`${command}\`.`
+}
+
 /** `verify --resend` may not send these, because it cannot prove their loss any more. */
 function describeEarlierLosses(losses: readonly EarlierLoss[]): string[] {
   return [...groupBy(losses, ({ consumer }) => consumer)].flatMap(([consumer, own]) => [
-    `${consumer} still has no trace of ${plural(own.length, 'event')} that an earlier run found missing. If --resend does not list one, and no other code has handled it, send it with its command:`,
+    `${consumer} still has no trace of ${plural(own.length, 'event')} that an earlier run found missing. One that is still being retried needs nothing. Otherwise try --resend once the queue is quiet. If that does not list an event, drop it if its effect exists, or else send it:`,
     ...own
       .slice(0, MAX_LISTED)
       .map(
         ({ event }) =>
-          `  ${outboxCommand(`replay --to ${shellWord(consumer)} --subscribed --aggregate ${aggregateWord(event)} --event ${shellWord(event.eventId)}`)}`,
+          `  ${outboxCommand(`replay --to ${shellWord(consumer)} --aggregate ${aggregateWord(event)} --event ${shellWord(event.eventId)}`)}`,
       ),
   ])
 }

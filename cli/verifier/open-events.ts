@@ -63,30 +63,40 @@ export class OpenEvents {
   /** How many open events each consumer has. */
   readonly counts: Map<string, number> = new Map()
   readonly #previous: ReadonlyMap<string, OpenEvent>
+  /** By event, the consumers for which it was open, and that have given no result in this run. */
+  readonly #withoutResult: ReadonlyMap<string, Set<string>>
   readonly #open: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
   readonly #missing: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
   readonly #optional: FirstEvents = new FirstEvents((a, b) => b.publishedAt - a.publishedAt)
 
   constructor(previous: readonly OpenEvent[]) {
     this.#previous = new Map(previous.map((event) => [identify(event), event]))
+    this.#withoutResult = new Map(previous.map((event) => [identify(event), new Set(event.openFor)]))
   }
 
   addResult(checked: CheckedConsumer, result: ClassifiedEvent): void {
-    if (result.verdict.kind === 'handled') return
-    const { aggregateType, aggregateId, eventId, publishedAt } = result.event
-    const event = { aggregateType, aggregateId, eventId, publishedAt, missedBy: [] }
-    const { consumer } = checked
+    const { name } = checked.consumer
+    const { kind } = result.verdict
+    if (kind === 'noHandler') return
+    this.#withoutResult.get(identify(result.event))?.delete(name)
+    if (kind === 'handled') return
+    const event = toOpenEvent(result.event, name)
     const state = readState(checked, result)
-    if (state === 'missing') this.#add(consumer.name, { ...event, missedBy: [consumer.name] })
-    else if (this.#staysMissing(checked, result)) this.#addEarlierLoss(consumer.name, event)
-    else if (state === 'open') this.#add(consumer.name, event)
+    if (state === 'missing') this.#add(name, { ...event, missedBy: [name] })
+    else if (this.#staysMissing(checked, result)) this.#addEarlierLoss(name, event)
+    else if (state === 'open') this.#add(name, event)
     else if (state === 'optional') this.#optional.add(event)
   }
 
-  /** Keeps an event of the last checkpoint as it was, for the consumers that this run could not check. */
-  carryOver(event: OpenEvent, isUnchecked: (consumer: string) => boolean): void {
-    this.#open.add({ ...event, missedBy: [] })
-    for (const name of event.missedBy.filter(isUnchecked)) this.#addEarlierLoss(name, event)
+  /** Keeps an event of the last checkpoint for the consumers that gave no result. Call it after the last result. */
+  carryOver(previous: OpenEvent, isUnchecked: (consumer: string) => boolean): void {
+    for (const name of this.#withoutResult.get(identify(previous)) ?? []) {
+      const event = toOpenEvent(previous, name)
+      // The consumer does not want the event now, but that may be a rollback that the next release undoes.
+      if (!isUnchecked(name)) this.#optional.add(event)
+      else if (previous.missedBy.includes(name)) this.#addEarlierLoss(name, event)
+      else this.#add(name, event)
+    }
   }
 
   /** The checkpoint stops at the first open event that does not fit. @param checkedUntil how far it may move */
@@ -95,8 +105,7 @@ export class OpenEvents {
     const required = this.#open.list().filter(({ publishedAt }) => publishedAt < checkedUntil)
     // Missing events come first, because reading their time again may not prove the loss again.
     const ranked = new Map<string, OpenEvent>()
-    for (const event of [...missing, ...required, ...this.#optional.list()])
-      if (!ranked.has(identify(event))) ranked.set(identify(event), event)
+    for (const event of [...missing, ...required, ...this.#optional.list()]) merge(ranked, event)
     const open = takeStorable([...ranked.values()])
     const stored = new Set(open.map(identify))
     return {
@@ -108,6 +117,8 @@ export class OpenEvents {
   /** The periods have the consumer's former names, so a rename repairs nothing. */
   #staysMissing({ consumer, subscription }: CheckedConsumer, { event, verdict }: ClassifiedEvent): boolean {
     if (verdict.kind !== 'unknown' && verdict.kind !== 'earlier') return false
+    // Without an inbox, no repair could ever show.
+    if (consumer.inbox === undefined) return false
     const missedBy = this.#previous.get(identify(event))?.missedBy ?? []
     return missedBy.some((missed) => [consumer, ...subscription.periods].some(({ name }) => name === missed))
   }
@@ -122,6 +133,20 @@ export class OpenEvents {
     this.#open.add(event)
     if (event.missedBy.length > 0) this.#missing.add(event)
   }
+}
+
+function toOpenEvent(
+  { aggregateType, aggregateId, eventId, publishedAt }: Omit<OpenEvent, 'openFor' | 'missedBy'>,
+  consumer: string,
+): OpenEvent {
+  return { aggregateType, aggregateId, eventId, publishedAt, openFor: [consumer], missedBy: [] }
+}
+
+/** Adds the event, or adds its consumers to the entry that it has. */
+function merge(events: Map<string, OpenEvent>, event: OpenEvent): void {
+  const known = events.get(identify(event)) ?? event
+  const join = (list: 'openFor' | 'missedBy'): string[] => [...new Set([...known[list], ...event[list]])]
+  events.set(identify(event), { ...event, openFor: join('openFor'), missedBy: join('missedBy') })
 }
 
 function readState(
@@ -147,9 +172,7 @@ class FirstEvents {
   }
 
   add(event: OpenEvent): void {
-    const id = identify(event)
-    const missedBy = new Set([...(this.#events.get(id)?.missedBy ?? []), ...event.missedBy])
-    this.#events.set(id, { ...event, missedBy: [...missedBy] })
+    merge(this.#events, event)
     if (this.#events.size > 2 * MAX_OPEN_EVENTS)
       this.#events = new Map(this.list().map((one) => [identify(one), one]))
   }

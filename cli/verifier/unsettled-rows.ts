@@ -12,7 +12,7 @@ import {
   publishedRows,
   readRetentionPeriods,
 } from '../commands/shared/rows/published-rows.js'
-import { expiredSpans, isAllIndexed } from '../commands/shared/rows/retention-periods.js'
+import { expiredSpans, isAllIndexed, type Span } from '../commands/shared/rows/retention-periods.js'
 import { isoTime } from '../commands/text.js'
 import type { OpenEvent } from './checkpoint.js'
 import { identify } from './open-events.js'
@@ -23,6 +23,8 @@ const SLICE_EVENTS = 20_000
 const SLICE_GROWTH = 8
 /** A busy time can follow a quiet one, and a slice that is cut short is wasted. */
 const LONGEST_SLICE_MS = 3_600_000
+/** A scan cannot be continued by the next run, so it must be sure to end in time. */
+const MAX_SCANNED = { items: 500_000, bytes: 1e9 } as const
 
 type Pages = AsyncGenerator<readonly PublishedEvent[]>
 
@@ -42,6 +44,8 @@ export class UnsettledRows {
   readUntil: number
   /** Whether rows may have left the table before any run had read them. */
   hasExpired = false
+  /** The time that was passed over, because only a long scan could find its rows. */
+  unscanned?: Span
   /** The open events that still have a row. The others were erased or archived. */
   readonly reread: Set<string> = new Set()
   readonly gaps: string[] = []
@@ -76,11 +80,17 @@ export class UnsettledRows {
     // No retention is known for the time before the outbox existed, so each slice of it would read the whole index.
     const createdAt = Math.min(...periods.map(({ from }) => from))
     this.readUntil = Math.max(since, createdAt)
+    const unindexedUntil = Math.max(...periods.filter(({ isIndexed }) => !isIndexed).map(({ to }) => to))
     for (let length = FIRST_SLICE_MS; this.readUntil < until; ) {
       const from = this.readUntil
       // A scan costs the same for any range.
       const needsScan = !isAllIndexed(periods, from, clock.now())
-      const to = (needsScan ? until : Math.min(until, from + length)) - 1
+      const to = Math.min(until, needsScan ? unindexedUntil + 1 : from + length) - 1
+      if (needsScan && !(await isSmallTable(deployment))) {
+        this.unscanned = { from, to }
+        this.readUntil = to + 1
+        continue
+      }
       const rows = await publishedRows(deployment, { since: from, until: to, clock })
       let events = 0
       for await (const page of rows.pages()) {
@@ -94,4 +104,9 @@ export class UnsettledRows {
       if (events < SLICE_EVENTS) length = Math.min(length * SLICE_GROWTH, LONGEST_SLICE_MS)
     }
   }
+}
+
+async function isSmallTable({ table }: Deployment): Promise<boolean> {
+  const { ItemCount = 0, TableSizeBytes = 0 } = await table()
+  return ItemCount <= MAX_SCANNED.items && TableSizeBytes <= MAX_SCANNED.bytes
 }

@@ -23,8 +23,8 @@ it('reads the recorded checkpoint whole, and writes it in the same format', asyn
   const { table, store } = await setUp()
   const checkpoint = (await store.read()) ?? expect.unreachable()
   expect(checkpoint).toMatchObject({
-    until: 1_798_579_141_372,
-    open: [{ aggregateId: 'lost', missedBy: ['Mail'] }],
+    until: 1_798_582_740_680,
+    open: [{ aggregateId: 'lost', openFor: ['Mail'], missedBy: ['Mail'] }],
   })
   expect(await store.save(checkpoint)).toBe(true)
   expect(await items(table)).toEqual([

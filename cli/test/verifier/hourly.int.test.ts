@@ -6,6 +6,7 @@ import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { BatchWriteCommand, DeleteCommand, GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
+import { jsonResponse } from 'serverless-outbox/local'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { s3Client } from '../../../lib/archive/s3-archive.js'
 import { keptKey } from '../../../lib/dead-letter/kept-letter.js'
@@ -170,6 +171,29 @@ it('fails a run that comes after its rows have expired', async () => {
   const { summary, notes } = await runHere((jump) => jump(8 * 86_400_000))
   expect(summary.completed).toBe(false)
   expect(notes).toEqual([expect.stringContaining('left the table unchecked')])
+})
+
+it.each([
+  ['scans a small table', 1_000, { events: 1, completed: true }],
+  ['does not get stuck scanning a large table', 1e9, { events: 0, completed: false }],
+])('%s for the time in which the archive was off', async (_, ItemCount, expected) => {
+  await passFullHour()
+  await cloud.deploy(assembly(CONSUMERS, { archive: false, verify: true }))
+  await publish(order('Sent', `unindexed-${ItemCount}`, 1))
+  await cloud.deploy(assembly(CONSUMERS))
+  await cloud.clock.advance('15m')
+  onTestFinished(
+    cloud.intercept(async ({ operation }, next) => {
+      const response = await next()
+      if (operation !== 'DescribeTable') return response
+      return jsonResponse({
+        Table: { ...JSON.parse(Buffer.from(response.body).toString()).Table, ItemCount },
+      })
+    }),
+  )
+  expect(await runVerifier(cloud)).toMatchObject(expected)
+  expect(readLog().includes('too large to scan')).toBe(!expected.completed)
+  expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
 })
 
 it('counts the events that a release discards, in an hour without any record', async () => {

@@ -47,17 +47,33 @@ it.each([
   ...['handled', 'dead', 'dropped', 'skipped', 'noHandler'].map((kind) => [kind, []] as const),
 ])('when a missing event is %s later, these consumers miss it: %j', (kind, missedBy) => {
   const lost = event(1)
-  const open = new OpenEvents([{ ...lost, missedBy: ['Mail'] }])
+  const open = new OpenEvents([{ ...lost, openFor: ['Mail'], missedBy: ['Mail'] }])
   open.addResult(MAIL, result(kind, lost))
   open.addResult(consumer('Shipping'), result('queued', lost))
-  expect(open.toCheckpoint(END).open).toEqual([{ ...lost, missedBy }])
+  expect(open.toCheckpoint(END).open).toMatchObject([{ ...lost, missedBy }])
 })
 
 it('keeps an event missing when its consumer is renamed', () => {
   const lost = event(1)
-  const open = new OpenEvents([{ ...lost, missedBy: ['Mail'] }])
+  const open = new OpenEvents([{ ...lost, openFor: ['Mail'], missedBy: ['Mail'] }])
   open.addResult(consumer('Post', {}, [{ name: 'Mail' }]), result('inboxChanged', lost))
   expect(open.earlierLosses).toMatchObject([{ consumer: 'Post' }])
+})
+
+it('keeps an event that its consumer no longer wants, because a later release may want it again', () => {
+  const lost = { ...event(1), openFor: ['Mail'], missedBy: ['Mail'] }
+  const open = new OpenEvents([lost])
+  open.addResult(consumer('Shipping'), result('handled', lost))
+  open.carryOver(lost, () => false)
+  expect(open.toCheckpoint(END).open).toEqual([{ ...lost, missedBy: [] }])
+})
+
+it('gives up a loss once its consumer has no inbox that could show a repair', () => {
+  const lost = { ...event(1), openFor: ['Mail'], missedBy: ['Mail'] }
+  const open = new OpenEvents([lost])
+  open.addResult(consumer('Mail', { inbox: undefined }), result('noInbox', lost))
+  open.carryOver(lost, () => false)
+  expect(open.toCheckpoint(END).open).toEqual([])
 })
 
 it('holds 5,000 events, however many consumers wait for them', () => {
