@@ -23,6 +23,8 @@ const SQS_METRIC_DELAY_MS: number = 5 * 60_000
 interface Version extends Span {
   /** The start of the version's deployment. */
   readonly deployedAt: number
+  /** The end of the next deployment, until which this version can still take messages. */
+  readonly replacedAt: number
   /** When the newest event that this version recorded was published. */
   lastRecorded?: number
 }
@@ -52,6 +54,7 @@ export class InboxUse {
     this.#evidence = evidence
     this.#versions = deployments.map(({ startedAt, endedAt = FOREVER }, at) => ({
       deployedAt: startedAt,
+      replacedAt: deployments[at - 1]?.endedAt ?? FOREVER,
       from: endedAt,
       to: deployments[at - 1]?.startedAt ?? FOREVER,
     }))
@@ -78,12 +81,12 @@ export class InboxUse {
   async findRecordedSpan(oldest: number, now: number): Promise<Span> {
     const measuredUntil = now - SQS_METRIC_DELAY_MS
     let until = FOREVER
-    const since = await this.#trustedSince(oldest, async ({ lastRecorded, deployedAt, from, to }) => {
+    const since = await this.#trustedSince(oldest, async ({ lastRecorded, deployedAt, replacedAt, from }) => {
       if (lastRecorded !== undefined || !this.#evidence.mayBypass) return false
       // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
       if (from > measuredUntil) return true
-      if (to > measuredUntil) until = measuredUntil
-      return this.#mayHaveReceived({ from: Math.max(deployedAt, oldest), to })
+      if (replacedAt > measuredUntil) until = measuredUntil
+      return this.#mayHaveReceived({ from: Math.max(deployedAt, oldest), to: replacedAt })
     })
     return { from: since, to: until }
   }
