@@ -54,6 +54,7 @@ export async function runHourly(
   const continuation: Continuation = {
     readRows: (deployment) => ({ gaps: rows.gaps, pages: () => rows.pages(deployment) }),
     lastRecorded: last.lastRecorded,
+    wasMissing: (checked, result) => open.wasMissing(checked, result),
     onResult: (checked, result) => open.addResult(checked, result),
   }
   const oldest = Math.min(since, ...last.open.map(({ publishedAt }) => publishedAt))

@@ -115,12 +115,15 @@ export class OpenEvents {
   }
 
   /** The periods have the consumer's former names, so a rename repairs nothing. */
-  #staysMissing({ consumer, subscription }: CheckedConsumer, { event, verdict }: ClassifiedEvent): boolean {
-    if (verdict.kind !== 'unknown' && verdict.kind !== 'earlier') return false
-    // Without an inbox, no repair could ever show.
-    if (consumer.inbox === undefined) return false
+  wasMissing({ consumer, subscription }: CheckedConsumer, { event }: ClassifiedEvent): boolean {
     const missedBy = this.#previous.get(identify(event))?.missedBy ?? []
     return missedBy.some((missed) => [consumer, ...subscription.periods].some(({ name }) => name === missed))
+  }
+
+  /** Without an inbox, no repair could ever show. */
+  #staysMissing(checked: CheckedConsumer, result: ClassifiedEvent): boolean {
+    const lacksProof = result.verdict.kind === 'unknown' || result.verdict.kind === 'earlier'
+    return lacksProof && checked.consumer.inbox !== undefined && this.wasMissing(checked, result)
   }
 
   #addEarlierLoss(consumer: string, event: OpenEvent): void {

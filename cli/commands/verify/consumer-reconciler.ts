@@ -37,6 +37,8 @@ export interface ConsumerReader {
   readonly snapshot: () => Snapshot
   readonly backlog: () => Promise<Backlog>
   readonly cutoff: () => Promise<number | undefined>
+  /** Whether an earlier run of the hourly check found the event missing. */
+  readonly wasMissing?: (open: ClassifiedEvent) => boolean
   readonly inboxUse: Pick<InboxUse, 'addRecord' | 'findRecordedSpan' | 'soleReaderSince'>
 }
 
@@ -145,8 +147,11 @@ export class ConsumerReconciler {
     const lostByAge = tooOld.length - round.backlog.undelivered
     const lostAtLeast = Math.max(shortfall, lostByAge)
     if (lostAtLeast === 0) return { missing: [], lostAtLeast }
-    // Counts cannot say which of the outstanding events are lost, so a shortfall lists all of them.
-    return { missing: shortfall > 0 ? outstanding : tooOld, lostAtLeast }
+    // Counts cannot say which of the outstanding events are lost, so a shortfall lists all of them, unless the known
+    // losses explain it.
+    const known = outstanding.filter((open) => this.#reader.wasMissing?.(open))
+    if (shortfall > known.length) return { missing: outstanding, lostAtLeast }
+    return { missing: [...new Set([...known, ...(lostByAge > 0 ? tooOld : [])])], lostAtLeast }
   }
 
   /** Gives each open event its final verdict. */

@@ -19,5 +19,6 @@ export interface Continuation {
   readonly readRows: (deployment: Deployment) => CheckedRows
   /** What earlier runs got from `InboxUse.listLastRecorded`, by the consumer's queue ARN. */
   readonly lastRecorded: Readonly<Record<string, readonly number[]>>
+  readonly wasMissing: (checked: CheckedConsumer, open: ClassifiedEvent) => boolean
   readonly onResult: (checked: CheckedConsumer, result: ClassifiedEvent) => void
 }

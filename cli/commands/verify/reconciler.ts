@@ -53,7 +53,11 @@ export class Reconciler {
       for (const at of continuation?.lastRecorded[checked.subscription.queueArn] ?? [])
         inboxUse.addRecord(at, { kind: 'handled', before: at })
       const tally = new Tally((result) => continuation?.onResult(checked, result))
-      this.#reconcilers.set({ ...checked, inboxUse }, new ConsumerReconciler(reader, tally))
+      const wasMissing = continuation?.wasMissing.bind(undefined, checked)
+      this.#reconcilers.set(
+        { ...checked, inboxUse },
+        new ConsumerReconciler({ ...reader, wasMissing }, tally),
+      )
     }
   }
 

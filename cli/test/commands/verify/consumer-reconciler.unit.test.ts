@@ -18,6 +18,8 @@ function eventOf(eventId: string, age: number = HOUR, more: Partial<CheckedEvent
 }
 
 interface World {
+  /** The events that an earlier hourly run found missing. */
+  readonly known?: readonly string[]
   readonly cutoff?: number
   readonly backlog?: object
   /** After how many milliseconds each event is handled. @default - never */
@@ -28,7 +30,7 @@ interface World {
 
 async function reconcile(
   events: readonly SubscribedEvent[],
-  { handledAfter = {}, queued = () => 0, soleReaderSince = 0, cutoff, backlog }: World = {},
+  { handledAfter = {}, queued = () => 0, soleReaderSince = 0, cutoff, backlog, known }: World = {},
 ) {
   const clock = new FakeClock()
   const elapsed = (): number => clock.now() - START
@@ -40,6 +42,7 @@ async function reconcile(
     snapshot: () => ({ classify: async (batch) => batch.map(classified) }),
     backlog: async () => ({ queued: queued(elapsed()), undelivered: 0, isOnBus: false, ...backlog }),
     cutoff: async () => cutoff,
+    wasMissing: known && (({ event }) => known.includes(event.eventId)),
     inboxUse: {
       addRecord: () => undefined,
       findRecordedSpan: async () => ({ from: 0, to: Number.POSITIVE_INFINITY }),
@@ -65,6 +68,14 @@ it('does not wait for an old loss, or for a new event that is handled', async ()
     missing: ['old'],
     waited: 0,
   })
+})
+
+it.each([
+  ['lists no waiting event if a known loss explains the count', 2, ['known']],
+  ['lists all events if the count shows a further loss', 1, ['a', 'b', 'known']],
+])('%s', async (_, queued, missing) => {
+  const events = ['a', 'b', 'known'].map((id) => eventOf(id))
+  expect(await reconcile(events, { known: ['known'], queued: () => queued })).toMatchObject({ missing })
 })
 
 it('waits for a new event before it calls it missing', async () => {
