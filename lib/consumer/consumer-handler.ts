@@ -12,7 +12,7 @@ import { BatchFailer } from './message/fail-batch.js'
 import { Interpreter, type InterpreterOptions } from './message/interpreter.js'
 import type { BatchResponse } from './message/message.js'
 import { assertAsDeployed, deploymentWarnings } from './setup/as-deployed.js'
-import type { ConsumerOptions, PlainConsumerOptions } from './setup/consumer-options.js'
+import type { PlainConsumerOptions } from './setup/consumer-options.js'
 import { type ConsumerDefinition, isConsumerDefinition } from './setup/define-consumer.js'
 import type { ConsumerHandlerOptions, ConsumerHandlers } from './setup/definition-handlers.js'
 import { type ConsumerSetup, consumerSetup } from './setup/definition-options.js'
@@ -119,6 +119,7 @@ export function basicParts(options: ConsumerSetup): Omit<OwnParts, 'hold' | 'inb
     interpreter: new Interpreter({
       subscriptions: events,
       onUnknown: unknownTypes(options),
+      isOnUnknownChosen: options.onUnknown !== undefined,
       onReplay: options.onReplay ?? 'handle',
       contextSigner,
       onGuessedTransform: options.definition === undefined ? 'warn' : 'fail',
@@ -130,9 +131,14 @@ export function basicParts(options: ConsumerSetup): Omit<OwnParts, 'hold' | 'inb
   }
 }
 
-function unknownTypes({ onUnknown, allEventsOf }: ConsumerOptions): InterpreterOptions['onUnknown'] {
-  // With `allEventsOf`, types without a handler are expected. They only need to be recorded as seen.
-  if (onUnknown === undefined) return allEventsOf === undefined ? 'fail' : 'ignore'
+function unknownTypes({
+  onUnknown,
+  allEventsOf,
+  definition,
+}: ConsumerSetup): InterpreterOptions['onUnknown'] {
   // Validation has already rejected a handler that takes `tx` without a transactional inbox.
-  return onUnknown as InterpreterOptions['onUnknown']
+  if (onUnknown !== undefined) return onUnknown as InterpreterOptions['onUnknown']
+  if (allEventsOf === undefined) return 'fail'
+  // With `allEventsOf`, types without a handler are expected. Only the older form records them as handled.
+  return definition === undefined ? 'ignore' : 'leaveForReplay'
 }

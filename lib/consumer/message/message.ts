@@ -147,13 +147,21 @@ function findPlainDefinition(envelope: Members, definitionOf?: DefinitionOf): Co
   if (metadataIn(envelope['detail'])['eventType'] === eventType) return undefined
   const definition = definitionOf?.(eventType)
   if (definition === undefined && isFromEventBridge(envelope))
-    throw new OutboxError(
-      'UNKNOWN_EVENT',
-      `No definition for event \`${eventType}\`, which has no outbox metadata of its own. Add one with \`aggregateIdPath\` to the consumer's \`events\`, or narrow the rule`,
-      { path: 'detail-type', eventType },
-    )
+    throw unknownPlainType(eventType, hasCopiedMetadata(envelope))
   const expectsPlain = (definition?.shape ?? definition?.aggregateIdPath) !== undefined
   return expectsPlain || hasCopiedMetadata(envelope) ? definition : undefined
+}
+
+/** The `path` of an UNKNOWN_EVENT whose metadata is about another type. */
+export const COPIED_TYPE_PATH = 'metadata.eventType'
+
+function unknownPlainType(eventType: string, isCopy: boolean): OutboxError {
+  const inTest = isCopy ? ". In a test's envelope, set `detail-type` to `metadata.eventType`" : ''
+  return new OutboxError(
+    'UNKNOWN_EVENT',
+    `No definition for event \`${eventType}\`, which has no outbox metadata of its own. Add one with \`aggregateIdPath\` to the consumer's \`events\`, or narrow the rule${inTest}`,
+    { path: isCopy ? COPIED_TYPE_PATH : 'detail-type', eventType },
+  )
 }
 
 /** Reads a bare event, or one that was sent with PutEvents. Its whole `detail` is the data. */

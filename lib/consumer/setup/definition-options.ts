@@ -61,14 +61,17 @@ function translate(
   const { name, events, effects, order, takesOtherTypes } = definition
   const aggregateType = orderedAggregateType(definition)
   const handlerOf = (type: string): Handler => withOrderChecked(definition, handlers, type)
-  const ignores = onUnknown === undefined ? aggregateType !== undefined : onUnknown === 'ignore'
   // `assertConsumerOptions` checks the combinations that this cast hides from the compiler.
   return {
     ...common,
     // The construct's `consumerName` wins, so that a deployed consumer can keep its inbox.
     name: environment[ENVIRONMENT.consumerName] ?? name,
     events: events.map((event) => on(event, handlerOf(event.type))),
-    onUnknown: takesOtherTypes ? handlerOf(OTHER_TYPES) : ignores ? 'leaveForReplay' : 'fail',
+    onUnknown: takesOtherTypes
+      ? handlerOf(OTHER_TYPES)
+      : onUnknown === 'ignore'
+        ? 'leaveForReplay'
+        : onUnknown,
     inbox: effects === 'repeatable' ? undefined : { effects, outbox, client },
     allEventsOf: aggregateType,
     hold: holdOf(order),

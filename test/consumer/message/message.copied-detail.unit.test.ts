@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
-import { defineConsumer, defineEvent } from '../../../lib/index.js'
+import { defineConsumer, defineEvent, on } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer } from '../../../lib/testing/index.js'
 
 const ORDER = { version: 1, aggregateType: 'Order', schema: z.looseObject({}) }
@@ -46,6 +46,38 @@ describe.each([
       expect(Placed).toHaveBeenCalledOnce()
       await expect(handler('{')).rejects.toMatchObject({ code: 'INVALID_EVENT' })
     })
+  })
+
+  const ordered = defineConsumer('Audit', { ...settings, order: 'fromFirst' })
+  const older = {
+    name: 'Audit',
+    events: [on(placed, () => {})],
+    allEventsOf: 'Order',
+    inbox: { effects: 'transaction' },
+  } as const
+
+  describe.each([
+    ['an ordered consumer', (options = {}) => recordConsumer(ordered, { Placed: vi.fn() }, options)],
+    ['the older form with `allEventsOf`', (options = {}) => recordConsumer({ ...older, ...options })],
+  ])('at %s', (_, record) => {
+    it('is skipped without any metadata only if `onUnknown` says so', async () => {
+      await expect(record().deliver(plain)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
+      await record({ onUnknown: 'ignore' }).deliver(plain)
+    })
+
+    it("is skipped by default with a copied detail, which the aggregate's rule matches", async () => {
+      await record().deliver(original, copy)
+      await expect(record({ onUnknown: 'fail' }).deliver(copy)).rejects.toMatchObject({
+        code: 'UNKNOWN_EVENT',
+      })
+    })
+  })
+
+  it("names the fix for a test's envelope that has a UUID and a placeholder for the type", async () => {
+    const { deliver } = recordConsumer(defineConsumer('Audit', settings), { Placed: vi.fn() })
+    await expect(deliver({ ...original, 'detail-type': 'test' })).rejects.toThrow(
+      'set `detail-type` to `metadata.eventType`',
+    )
   })
 
   it('needs `aggregateIdPath` in its definition, and is then handled under its own ID', async () => {
