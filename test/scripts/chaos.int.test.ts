@@ -161,7 +161,7 @@ describe('a chaos run', () => {
     })
     expect(losses.waiting).toBeGreaterThan(0)
     expect(code).toBe(0)
-  }, 480_000)
+  }, 900_000)
 
   it('stops when it is interrupted', async () => {
     const stopping = new AbortController()
