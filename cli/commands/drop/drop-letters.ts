@@ -1,4 +1,5 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
+import { CliError } from '../errors.js'
 import type { Operation, Printer, Report } from '../operation.js'
 import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
@@ -73,6 +74,11 @@ export function dropLetters(
       const lookedAt = clock.now()
       const survey = await source.survey(search)
       const plan = planOf(survey, select(survey.letters))
+      // The record would go to the wrong outbox, and the sender's `verify --resend` would bring the event back.
+      if (isForeign && outbox !== undefined && plan.chosen.some(({ writtenFor }) => writtenFor))
+        throw new CliError(
+          `Another outbox sent these events to ${consumer.name}, so drop them with that outbox's stack. To record the drop in this one anyway, add --consumer-stack ${consumer.foreignStack}`,
+        )
       // An ID may belong to a letter that is out of sight, which a record alone would not remove.
       const hasSeenAll = plan.gaps.length + plan.unseen === 0
       const { lost, refusals } = await lostEvents.find(hasSeenAll ? missingIds(survey.letters, ids) : [])

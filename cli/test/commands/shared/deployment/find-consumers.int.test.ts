@@ -166,10 +166,15 @@ it("does not take another outbox's consumer, or one outside the named stack", as
 })
 
 it("does not drop for another outbox's consumer in this stack, but can replay to it", async () => {
+  const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'pay' }))
+  await queues.send(
+    new SendMessageCommand({ QueueUrl: cloud.physicalId('Shop/OfPay/DeadLetterQueue'), MessageBody }),
+  )
   expect(await run('admin', 'drop --consumer OfPay --all --yes')).toMatchObject({
     code: 1,
     error: expect.stringContaining('--consumer-stack'),
   })
+  expect((await run('admin', 'drop --consumer OfPay --consumer-stack Shop --all --yes')).code).toBe(0)
   expect((await run('admin', `replay --aggregate ${AGGREGATE} --dry-run --to OfPay`)).code).toBe(0)
 })
 

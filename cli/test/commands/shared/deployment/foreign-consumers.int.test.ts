@@ -136,13 +136,15 @@ describe.each([
   })
 
   it('can drop a dead letter, which is recorded if the stack has an outbox', async () => {
-    const id = await addDeadLetter(`${stack}/${name}`)
-    const drop = () => run(role, stack, `drop ${id} --consumer ${name} --aggregate Thing/1 --yes`)
+    const MessageBody = JSON.stringify({ source: 'aws.s3', 'detail-type': 'Object Created', detail: {} })
+    const QueueUrl = cloud.physicalId(`${stack}/${name}/DeadLetterQueue`)
+    const { MessageId: id = '' } = await queues.send(new SendMessageCommand({ QueueUrl, MessageBody }))
+    const drop = () => run(role, stack, `drop ${id} --consumer ${name} --yes`)
     const { code, text } = await drop()
     expect(code, text).toBe(0)
     expect(text).toContain('its `verify` will call them missing')
     expect(text.includes('leaves no record')).toBe(stack === 'Depot')
-    expect((await run('Operator', 'Shop', 'drop --history')).out.includes(id)).toBe(stack === 'Shop')
+    expect((await run('Operator', 'Shop', 'drop --history --json')).out.includes(id)).toBe(stack === 'Shop')
     expect(await drop()).toMatchObject({ code: 1, out: expect.stringContaining('not found among the dead') })
   })
 })
