@@ -32,7 +32,6 @@ export const ENVIRONMENT = {
   maxPublishRate: 'OUTBOX_MAX_PUBLISH_RATE',
   consumerStacks: 'OUTBOX_CONSUMER_STACKS',
   hasVerifier: 'OUTBOX_HAS_VERIFIER',
-  hasHourlyVerifier: 'OUTBOX_HAS_HOURLY_VERIFIER',
   verifyHourly: 'OUTBOX_VERIFY_HOURLY',
   verifyStack: 'OUTBOX_VERIFY_STACK',
   verifyOutbox: 'OUTBOX_VERIFY_OUTBOX',
@@ -198,7 +197,7 @@ export function parseSweeperEnvironment(environment: Environment): SweeperEnviro
     giveUpAfterSeconds: integer(environment, ENVIRONMENT.giveUpAfterSeconds),
     maxPublishRate: rate === '' ? undefined : integer(environment, ENVIRONMENT.maxPublishRate),
     hasVerifier: environment[ENVIRONMENT.hasVerifier] === 'true',
-    hasHourlyVerifier: environment[ENVIRONMENT.hasHourlyVerifier] === 'true',
+    hasHourlyVerifier: environment[ENVIRONMENT.hasVerifier] === 'hourly',
   }
 }
 

@@ -175,10 +175,7 @@ export function createVerifier(
   referByName(role)
   grantVerifier(role, outbox)
   if (hourly) grantCheckpoint(role, outbox)
-  outbox.sweeperFunction.addEnvironment(
-    hourly ? ENVIRONMENT.hasHourlyVerifier : ENVIRONMENT.hasVerifier,
-    'true',
-  )
+  outbox.sweeperFunction.addEnvironment(ENVIRONMENT.hasVerifier, hourly ? 'hourly' : 'true')
   // A rate would start the first run at once, before the consumers' stacks have granted anything.
   functionSchedule(outbox, 'VerifySchedule', {
     description: `Starts the ${hourly ? 'hourly' : 'nightly'} check`,
