@@ -9,7 +9,7 @@ import {
   collectKept,
   type Finding,
   type IsKept,
-  isListed,
+  isShown,
   isReached,
   notReached,
   selectFindings,
@@ -36,7 +36,7 @@ export async function applyPlans(
     runStep(context, found, work, feedback)
   const isAwaited = collectKept(all('queues'))
 
-  const unlisted = await eraseConsumers(context, all('unlisted').filter(isListed), isAwaited, feedback)
+  const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), isAwaited, feedback)
   const erased = plans.flatMap(({ aggregate, erasure }) =>
     selectFindings(unlisted, aggregate).map((one) =>
       isReached(one) || feedback.isInterrupted() ? one : keepUnlistedEvents(erasure, one),
@@ -50,7 +50,7 @@ export async function applyPlans(
   erased.push(...(await eraseConsumers(context, all('listed'), isAwaited, feedback)))
   if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
   // After an interruption, the last step has already failed every aggregate.
-  if (!feedback.isInterrupted()) erased.push(...checked.filter(isListed))
+  if (!feedback.isInterrupted()) erased.push(...checked.filter(isShown))
   return plans.map((plan) => toResult(plan, selectFindings(erased, plan.aggregate)))
 }
 

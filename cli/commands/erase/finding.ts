@@ -77,7 +77,7 @@ export function isReached(finding: Pick<Finding, 'gaps'>): boolean {
   return listNotReached(finding).length === 0
 }
 
-export function isListed(finding: Finding): boolean {
+export function isShown(finding: Finding): boolean {
   return finding.isOnlyChecked !== true || !isReached(finding)
 }
 

@@ -9,7 +9,7 @@ import type { Archive, ArchiveFinding } from './archive-places.js'
 import { type ConsumerFindings, searchConsumers } from './consumer-places.js'
 import { type ConsumersToSearch, findConsumersToSearch } from './consumers-to-search.js'
 import type { Context, Erasure } from './erasure.js'
-import { type Finding, type Gap, isListed, type OtherCopy, selectFindings } from './finding.js'
+import { type Finding, type Gap, isShown, type OtherCopy, selectFindings } from './finding.js'
 import { type FormerPlaces, inspectFormerPlaces, judgeFormerPlace } from './former-places.js'
 import type { LetterSources, ReadLetters } from './letters-place.js'
 import { listOtherCopies, readDeployedCopies } from './other-copies.js'
@@ -91,7 +91,7 @@ async function planAggregate(
   const former = deployed.former.places.map((place) => judgeFormerPlace(erasure, place))
   const { unlisted, listed, queues } = await searchConsumers(erasure, consumers, shared.readLetters, feedback)
 
-  const found = [unlisted, table, notices, listed, archive, folders, queues, former].flat().filter(isListed)
+  const found = [unlisted, table, notices, listed, archive, folders, queues, former].flat().filter(isShown)
   const hasEvents = found.some((finding) => finding.events > 0)
   const names = [...archive, ...folders, ...listed].flatMap(({ otherNames }) => otherNames)
   const similar = hasEvents ? [] : await findSimilarNames(context, aggregate, names)
