@@ -76,3 +76,16 @@ it("the commands in a standalone consumer's alarms work as written, and its publ
   await events.send(new DeleteRuleCommand({ EventBusName, Name: Rule }))
   expect((await run('doctor --stack Shop')).out).toMatch(new RegExp(`problem .*${Rule}`))
 })
+
+it('doctor still names the cause once the late events have been sent', async () => {
+  const { cloud, run, publish, paging } = await setUpShop({})
+  const repair = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'unavailable' })
+  await publish('late')
+  await cloud.clock.advance('9m')
+  expect(await paging()).toContain('oldest-pending-age')
+  repair()
+  await cloud.clock.advance('16m')
+  expect((await run('doctor --stack Shop')).out).toMatch(
+    /^ok +pending events +0, .*calls to EventBridge or DynamoDB failed/m,
+  )
+})

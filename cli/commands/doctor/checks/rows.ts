@@ -75,14 +75,15 @@ export const oldPending: Check = {
     const { pending } = backlog
     const waits = measureWaits(backlog, context.clock.now())
     const age = Math.round((waits.longest ?? 0) / 1_000)
-    if (age < LATE) return ok(`${pending}, none older than ${ageText(LATE)}`)
+    // A delay is often over when someone answers its alarm. The metrics only explain, so they never change the verdict.
+    const causes = await findDelayCauses(context).catch(() => undefined)
+    if (age < LATE)
+      return ok(`${pending}, none older than ${ageText(LATE)}${causes ? `. ${causes.text}` : ''}`)
     const [status, what] =
       waits.longest === waits.pending
         ? ['pending', `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`]
         : ['scheduled', `A scheduled event is ${ageText(age)} overdue`]
     const fix = `docs/operations.md#oldest-pending-age; ${inlineCommand(`list --status ${status}`)}`
-    // The events are late even if the metrics cannot be read.
-    const causes = await findDelayCauses(context).catch(() => undefined)
     return causes === undefined
       ? problem(what, fix)
       : problem(`${what}. ${causes.text}`, `${causes.link}; ${fix}`)
