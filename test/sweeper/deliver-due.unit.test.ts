@@ -94,8 +94,8 @@ describe('deliverDue', () => {
     setup.index.maxAtOnce = -1
     await setup.sweep()
     expect(setup.index.asked.filter(({ before }) => before !== undefined)).toEqual([])
-    // Two per shard find the oldest `relay` and `retry` rows. One more looks for rows that wait for the archive.
-    expect(setup.index.asked).toHaveLength(2 * 32 + 1)
+    // Three per shard find the oldest `relay`, `schedule` and `retry` rows. One more looks for rows that wait for the archive.
+    expect(setup.index.asked).toHaveLength(3 * 32 + 1)
   })
 
   it('delivers due rows even if the index cannot be scanned', async () => {
