@@ -81,19 +81,26 @@ export class InboxUse {
   async findRecordedSpan(oldest: number, now: number): Promise<Span> {
     const measuredUntil = now - SQS_METRIC_DELAY_MS
     let until = FOREVER
-    const since = await this.#trustedSince(oldest, async ({ lastRecorded, deployedAt, replacedAt, from }) => {
-      if (lastRecorded !== undefined || !this.#evidence.mayBypass) return false
-      // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
-      if (from > measuredUntil) return true
-      if (replacedAt > measuredUntil) until = measuredUntil
-      return this.#mayHaveReceived({ from: Math.max(deployedAt, oldest), to: replacedAt })
-    })
+    const since = await this.#trustedSince(
+      oldest,
+      async ({ lastRecorded, deployedAt, replacedAt, from, to }) => {
+        if (lastRecorded !== undefined || !this.#evidence.mayBypass) return false
+        // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
+        if (from > measuredUntil) return true
+        if (replacedAt > measuredUntil) until = measuredUntil
+        if (await this.#mayShow('hasReceives', { from: Math.max(deployedAt, oldest), to })) return true
+        // During the next deployment, a reported message is the next version's.
+        return (
+          to < replacedAt && this.#mayShow('hasUnreported', { from: Math.max(to, oldest), to: replacedAt })
+        )
+      },
+    )
     return { from: since, to: until }
   }
 
-  async #mayHaveReceived(span: Span): Promise<boolean> {
+  async #mayShow(sign: keyof QueueMetrics, span: Span): Promise<boolean> {
     try {
-      return (await this.#evidence.readQueueMetrics(span)).hasReceives
+      return (await this.#evidence.readQueueMetrics(span))[sign]
     } catch (error) {
       if (isDenied(error)) return true
       throw error

@@ -87,16 +87,22 @@ it('clears a suspect version that took no message, as far as the metrics can sho
   expect(readQueueMetrics.mock.calls).toMatchObject([[{ from: 20 }]])
 })
 
-it('expects no record of an event that the old handler took while it was being replaced', async () => {
-  const readQueueMetrics = async ({ from, to }: Span) => ({
-    hasReports: false,
-    hasUnreported: false,
-    hasReceives: from <= 25 && 25 <= to,
-  })
-  const use = new InboxUse(DEPLOYMENTS, { mayBypass: true, readQueueMetrics })
-  use.addRecord(31, { kind: 'handled', before: 32 })
-  expect(await use.findRecordedSpan(25, LATER)).toMatchObject({ from: 30 })
-})
+it.each([
+  ['the old handler', true, 30],
+  ['`createConsumer`', false, 10],
+])(
+  'knows since when to expect records if %s took a message during the deployment',
+  async (_, isOld, since) => {
+    const readQueueMetrics = async ({ from, to }: Span) => {
+      const hasReceives = from <= 25 && 25 <= to
+      return { hasReceives, hasReports: hasReceives && !isOld, hasUnreported: hasReceives && isOld }
+    }
+    const use = new InboxUse(DEPLOYMENTS, { mayBypass: true, readQueueMetrics })
+    use.addRecord(31, { kind: 'handled', before: 32 })
+    for (const oldest of [15, 25])
+      expect(await use.findRecordedSpan(oldest, LATER)).toMatchObject({ from: since })
+  },
+)
 
 it('asks only about the time since the oldest event, and only for versions without a record', async () => {
   const mayHaveBypassed = vi.fn(() => false)
@@ -106,7 +112,7 @@ it('asks only about the time since the oldest event, and only for versions witho
   })
   use.addRecord(51, { kind: 'handled', before: 52 })
   await use.findRecordedSpan(35, LATER)
-  expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 50 }]])
+  expect(mayHaveBypassed.mock.calls).toEqual([[{ from: 35, to: 40 }]])
 })
 
 it.each([
