@@ -78,7 +78,8 @@ export class OpenEvents {
     const { name } = checked.consumer
     const { kind } = result.verdict
     if (kind === 'noHandler') return
-    this.#withoutResult.get(identify(result.event))?.delete(name)
+    const waiting = this.#withoutResult.get(identify(result.event))
+    for (const other of waiting ?? []) if (hasHadName(checked, other)) waiting?.delete(other)
     if (kind === 'handled') return
     const event = toOpenEvent(result.event, name)
     const state = readState(checked, result)
@@ -91,10 +92,13 @@ export class OpenEvents {
   /** Keeps an event of the last checkpoint for the consumers that gave no result. Call it after the last result. */
   carryOver(previous: OpenEvent, isUnchecked: (consumer: string) => boolean): void {
     for (const name of this.#withoutResult.get(identify(previous)) ?? []) {
-      const event = toOpenEvent(previous, name)
+      const event = {
+        ...toOpenEvent(previous, name),
+        missedBy: previous.missedBy.filter((one) => one === name),
+      }
       // The consumer does not want the event now, but that may be a rollback that the next release undoes.
       if (!isUnchecked(name)) this.#optional.add(event)
-      else if (previous.missedBy.includes(name)) this.#addEarlierLoss(name, event)
+      else if (event.missedBy.length > 0) this.#addEarlierLoss(name, event)
       else this.#add(name, event)
     }
   }
@@ -114,10 +118,9 @@ export class OpenEvents {
     }
   }
 
-  /** The periods have the consumer's former names, so a rename repairs nothing. */
-  wasMissing({ consumer, subscription }: CheckedConsumer, { event }: ClassifiedEvent): boolean {
+  wasMissing(checked: CheckedConsumer, { event }: ClassifiedEvent): boolean {
     const missedBy = this.#previous.get(identify(event))?.missedBy ?? []
-    return missedBy.some((missed) => [consumer, ...subscription.periods].some(({ name }) => name === missed))
+    return missedBy.some((missed) => hasHadName(checked, missed))
   }
 
   /** Without an inbox, no repair could ever show. */
@@ -136,6 +139,11 @@ export class OpenEvents {
     this.#open.add(event)
     if (event.missedBy.length > 0) this.#missing.add(event)
   }
+}
+
+/** The periods have the consumer's former names, so a rename repairs nothing. */
+function hasHadName({ consumer, subscription }: CheckedConsumer, wanted: string): boolean {
+  return [consumer, ...subscription.periods].some(({ name }) => name === wanted)
 }
 
 function toOpenEvent(

@@ -24,7 +24,8 @@ const SLICE_GROWTH = 8
 /** A busy time can follow a quiet one, and a slice that is cut short is wasted. */
 const LONGEST_SLICE_MS = 3_600_000
 /** A scan cannot be continued by the next run, so it must be sure to end in time. */
-const MAX_SCANNED = { items: 500_000, bytes: 1e9 } as const
+const MAX_SCANNED = { items: 500_000, bytes: 1e9, secondsOfCapacity: 120 } as const
+const READ_UNIT_BYTES = 4_096
 
 type Pages = AsyncGenerator<readonly PublishedEvent[]>
 
@@ -107,6 +108,12 @@ export class UnsettledRows {
 }
 
 async function isSmallTable({ table }: Deployment): Promise<boolean> {
-  const { ItemCount = 0, TableSizeBytes = 0 } = await table()
-  return ItemCount <= MAX_SCANNED.items && TableSizeBytes <= MAX_SCANNED.bytes
+  const { ItemCount = 0, TableSizeBytes = 0, ProvisionedThroughput } = await table()
+  // An on-demand table reports a capacity of 0.
+  const bytesPerSecond =
+    (ProvisionedThroughput?.ReadCapacityUnits || Number.POSITIVE_INFINITY) * READ_UNIT_BYTES
+  return (
+    ItemCount <= MAX_SCANNED.items &&
+    TableSizeBytes <= Math.min(MAX_SCANNED.bytes, bytesPerSecond * MAX_SCANNED.secondsOfCapacity)
+  )
 }

@@ -149,9 +149,11 @@ export class ConsumerReconciler {
     if (lostAtLeast === 0) return { missing: [], lostAtLeast }
     // Counts cannot say which of the outstanding events are lost, so a shortfall lists all of them, unless the known
     // losses explain it.
-    const known = outstanding.filter((open) => this.#reader.wasMissing?.(open))
+    const isKnown = this.#reader.wasMissing ?? (() => false)
+    const known = outstanding.filter(isKnown)
     if (shortfall > known.length) return { missing: outstanding, lostAtLeast }
-    return { missing: [...new Set([...known, ...(lostByAge > 0 ? tooOld : [])])], lostAtLeast }
+    const hasFurtherLoss = lostByAge > tooOld.filter(isKnown).length
+    return { missing: [...new Set([...known, ...(hasFurtherLoss ? tooOld : [])])], lostAtLeast }
   }
 
   /** Gives each open event its final verdict. */

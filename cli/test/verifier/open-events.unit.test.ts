@@ -57,6 +57,7 @@ it('keeps an event missing when its consumer is renamed', () => {
   const lost = event(1)
   const open = new OpenEvents([{ ...lost, openFor: ['Mail'], missedBy: ['Mail'] }])
   open.addResult(consumer('Post', {}, [{ name: 'Mail' }]), result('inboxChanged', lost))
+  open.carryOver({ ...lost, openFor: ['Mail'], missedBy: ['Mail'] }, () => true)
   expect(open.earlierLosses).toMatchObject([{ consumer: 'Post' }])
 })
 
@@ -65,7 +66,8 @@ it('keeps an event that its consumer no longer wants, because a later release ma
   const open = new OpenEvents([lost])
   open.addResult(consumer('Shipping'), result('handled', lost))
   open.carryOver(lost, () => false)
-  expect(open.toCheckpoint(END).open).toEqual([{ ...lost, missedBy: [] }])
+  expect(open.toCheckpoint(END).open).toEqual([lost])
+  expect(open.earlierLosses).toEqual([])
 })
 
 it('gives up a loss once its consumer has no inbox that could show a repair', () => {

@@ -78,6 +78,12 @@ it.each([
   expect(await reconcile(events, { known: ['known'], queued: () => queued })).toMatchObject({ missing })
 })
 
+it('lists no undelivered event if a known loss explains the ages', async () => {
+  const events = ['a', 'b', 'known'].map((id) => eventOf(id))
+  const world = { known: ['known'], queued: () => 9, backlog: { undelivered: 2 }, cutoff: START }
+  expect(await reconcile(events, world)).toMatchObject({ missing: ['known'] })
+})
+
 it('waits for a new event before it calls it missing', async () => {
   expect(await reconcile([eventOf('a', 1)])).toMatchObject({ missing: ['a'], waited: MAX_TRANSIT_MS })
 })
