@@ -88,11 +88,11 @@ export class InboxUse {
         // This version may be other code, so it is cleared only if it took no message. SQS's metrics show that late.
         if (from > measuredUntil) return true
         if (replacedAt > measuredUntil) until = measuredUntil
+        // Both versions run during a deployment. The metrics are too coarse to say which took an event of that time.
+        if (oldest > to) return this.#mayShow('hasReceives', { from: oldest, to: replacedAt })
         if (await this.#mayShow('hasReceives', { from: Math.max(deployedAt, oldest), to })) return true
         // During the next deployment, a reported message is the next version's.
-        return (
-          to < replacedAt && this.#mayShow('hasUnreported', { from: Math.max(to, oldest), to: replacedAt })
-        )
+        return to < replacedAt && this.#mayShow('hasUnreported', { from: to, to: replacedAt })
       },
     )
     return { from: since, to: until }

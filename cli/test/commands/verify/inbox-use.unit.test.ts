@@ -99,8 +99,8 @@ it.each([
     }
     const use = new InboxUse(DEPLOYMENTS, { mayBypass: true, readQueueMetrics })
     use.addRecord(31, { kind: 'handled', before: 32 })
-    for (const oldest of [15, 25])
-      expect(await use.findRecordedSpan(oldest, LATER)).toMatchObject({ from: since })
+    expect(await use.findRecordedSpan(25, LATER)).toMatchObject({ from: 30 })
+    expect(await use.findRecordedSpan(15, LATER)).toMatchObject({ from: since })
   },
 )
 
