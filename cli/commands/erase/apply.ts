@@ -9,8 +9,8 @@ import {
   collectKept,
   type Finding,
   type IsKept,
-  isShown,
   isReached,
+  isShown,
   notReached,
   selectFindings,
 } from './finding.js'

@@ -87,8 +87,8 @@ export interface ConsumerHandlerOptions<Effects extends ConsumerEffects = Consum
       : "`client` needs an inbox, and effects: 'repeatable' has none"
   /**
    * What to do with an event whose type has no handler, for example because your own `rule` matches more. With `ignore`,
-   * a replay can still bring the event to a handler that you add later.
-   * @default - `fail`; or `ignore` for an ordered consumer, because it receives all of an aggregate's events
+   * a replay can still bring the event to a handler that you add later. A plain event is skipped for good.
+   * @default - `fail`; but an ordered consumer ignores an outbox's events, because it receives all of an aggregate's
    */
   readonly onUnknown?: 'fail' | 'ignore'
   /**
