@@ -5,6 +5,7 @@ import { unmarshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import { putDropRecord } from '../../cli/commands/shared/events/drop-records.js'
 import { ReplayRecords } from '../../cli/replay/replay-records.js'
+import { CheckpointStore } from '../../cli/verifier/checkpoint.js'
 import { EffectRecords } from '../../lib/consumer/inbox/effect-records.js'
 import { HeldCopies } from '../../lib/consumer/inbox/held-copies.js'
 import { InboxStore } from '../../lib/consumer/inbox/inbox-store.js'
@@ -46,6 +47,11 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
   })
   await new ReplayRecords({ ...table, outboxName: 'Shop' }).create({ id: 'r-1', plan: {} } as never)
   const drop = putDropRecord({ ...table, name: 'Shop' } as never, { droppedAt: 'now' } as never)
+  await new CheckpointStore({
+    clients: { documents: client, region: async () => 'eu-west-1' },
+    outbox: { ...table, name: 'Shop', ttlAttribute: 'expiresAt', environment: {} },
+    clock: systemClock,
+  } as never).save({ firstRunAt: 0, until: 0, open: [], lastRecorded: {} })
 
   const inbox = { ...table, ttlSeconds: 60 }
   const store = new InboxStore(client, 'mailer', inbox)
