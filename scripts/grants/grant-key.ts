@@ -51,11 +51,13 @@ export function grantKey({ stackName, holder, principal, action, resource }: Gra
     return `a handler: ${action} on Outbox/Consumer/${named.split('/').at(-1)}`
   if (stackName !== EXAMPLE && !owner.startsWith(OUTBOX)) return undefined
   const who = principal === undefined ? owner : `${principal} by the policy of ${owner}`
-  return `${who}: ${action} on ${asOutboxTable(action, normalise(named))}`
+  return `${who}: ${action} on ${asOutboxTable(owner, action, normalise(named))}`
 }
 
 /** Treats a table that a test supplies as the outbox's own table, because the same code creates the grants. */
-function asOutboxTable(action: string, path: string): string {
+function asOutboxTable(owner: string, action: string, path: string): string {
   const isForeign = action.startsWith('dynamodb:') && !path.startsWith(OUTBOX)
-  return isForeign ? path.replace(/^[^/]+/, `${OUTBOX}Table`) : path
+  // The outbox's functions have only one table, which can be in another stack.
+  const table = owner.startsWith(OUTBOX) ? /^.+?(?=\/(index|stream)\b|$)/ : /^[^/]+/
+  return isForeign ? path.replace(table, `${OUTBOX}Table`) : path
 }

@@ -6,7 +6,6 @@ const BY_POWERTOOLS =
 const IN_MEMORY = 'The local cloud keeps function logs in memory, so no function calls CloudWatch Logs.'
 const NO_NETWORK =
   "Lambda uses the function's role to create network interfaces, and the local cloud has no network."
-const BY_CLI = 'The two-Region test redrives with the CLI. The single-Region tests use the redrive function.'
 const BY_CDK_TARGET =
   "The CDK's `SqsQueue` target grants it, when a test adds a rule of its own to a consumer's queue."
 const FOR_TABLE_KEY =
@@ -27,8 +26,6 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
     NO_NETWORK,
   ),
   ...forEachFunction(['kms:GenerateDataKeyWithoutPlaintext on Key'], FOR_TABLE_KEY),
-  'Outbox/RedriveRole: dynamodb:BatchGetItem on Outbox/Table/Table': BY_CLI,
-  'Outbox/RedriveRole: dynamodb:UpdateItem on Outbox/Table/Table': BY_CLI,
   'OrdersApi/ServiceRole: dynamodb:ConditionCheckItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:DeleteItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:UpdateItem on Outbox/Table': EVERY_WRITE,
