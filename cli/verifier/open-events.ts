@@ -47,6 +47,12 @@ const STATE_OF_UNKNOWN: Readonly<Record<UnknownCode, State>> = {
   handlersUnknown: 'settled',
 }
 
+/**
+ * Missing events come first in the checkpoint, because reading their time again may not prove the loss again. But they must
+ * leave room for an old dead letter, or the checkpoint would go back to that letter's time.
+ */
+const RESERVED_FOR_MISSING = 1_000
+
 /** An event that an earlier run found missing, and about which this run cannot tell. */
 export interface EarlierLoss {
   readonly consumer: string
@@ -107,9 +113,9 @@ export class OpenEvents {
   toCheckpoint(checkedUntil: number): Pick<Checkpoint, 'until' | 'open'> {
     const missing = this.#missing.list()
     const required = this.#open.list().filter(({ publishedAt }) => publishedAt < checkedUntil)
-    // Missing events come first, because reading their time again may not prove the loss again.
+    const reserved = missing.slice(0, RESERVED_FOR_MISSING)
     const ranked = new Map<string, OpenEvent>()
-    for (const event of [...missing, ...required, ...this.#optional.list()]) merge(ranked, event)
+    for (const event of [...reserved, ...required, ...missing, ...this.#optional.list()]) merge(ranked, event)
     const open = takeStorable([...ranked.values()])
     const stored = new Set(open.map(identify))
     return {

@@ -97,6 +97,13 @@ it('stops at the first open event that does not fit, and still keeps a later los
   expect(stored.filter(({ missedBy }) => missedBy.length > 0)).toMatchObject([{ publishedAt: 90_000 }])
 })
 
+it('does not go back to an old dead letter because a large loss needs its place', () => {
+  const open = new OpenEvents([])
+  open.addResult(MAIL, result('dead', event(1)))
+  for (let at = 90_001; at <= 96_000; at += 1) open.addResult(MAIL, result('outstanding', event(at)))
+  expect(open.toCheckpoint(END)).toMatchObject({ until: 95_000, open: { length: 5_000 } })
+})
+
 it('stops sooner if the IDs are too long for one item', () => {
   const open = new OpenEvents([])
   for (let at = 0; at < 1_000; at += 1)
