@@ -16,7 +16,7 @@ export interface OpenEvent extends RowIdentity {
   readonly publishedAt: number
   /** The consumers that have no final result. */
   readonly openFor: readonly string[]
-  /** Those that are known to miss the event. */
+  /** The consumers that are known to miss the event. One that no longer wants it is not in `openFor`. */
   readonly missedBy: readonly string[]
 }
 

@@ -69,7 +69,7 @@ export class OpenEvents {
   /** How many open events each consumer has. */
   readonly counts: Map<string, number> = new Map()
   readonly #previous: ReadonlyMap<string, OpenEvent>
-  /** By event, the consumers for which it was open, and that have given no result in this run. */
+  /** By event, the consumers that the checkpoint names, and that have given no result in this run. */
   readonly #withoutResult: ReadonlyMap<string, Set<string>>
   readonly #open: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
   readonly #missing: FirstEvents = new FirstEvents((a, b) => a.publishedAt - b.publishedAt)
@@ -77,7 +77,9 @@ export class OpenEvents {
 
   constructor(previous: readonly OpenEvent[]) {
     this.#previous = new Map(previous.map((event) => [identify(event), event]))
-    this.#withoutResult = new Map(previous.map((event) => [identify(event), new Set(event.openFor)]))
+    this.#withoutResult = new Map(
+      previous.map((event) => [identify(event), new Set([...event.openFor, ...event.missedBy])]),
+    )
   }
 
   addResult(checked: CheckedConsumer, result: ClassifiedEvent): void {
@@ -98,13 +100,12 @@ export class OpenEvents {
   /** Keeps an event of the last checkpoint for the consumers that gave no result. Call it after the last result. */
   carryOver(previous: OpenEvent, isUnchecked: (consumer: string) => boolean): void {
     for (const name of this.#withoutResult.get(identify(previous)) ?? []) {
-      const event = {
-        ...toOpenEvent(previous, name),
-        missedBy: previous.missedBy.filter((one) => one === name),
-      }
-      // The consumer does not want the event now, but that may be a rollback that the next release undoes.
-      if (!isUnchecked(name)) this.#optional.add(event)
-      else if (event.missedBy.length > 0) this.#addEarlierLoss(name, event)
+      const event = toOpenEvent(previous, name)
+      const isMissed = previous.missedBy.includes(name)
+      const isUnwanted = !isUnchecked(name) || !previous.openFor.includes(name)
+      // That may be a rollback, which the next release undoes.
+      if (isUnwanted) this.#optional.add(isMissed ? { ...event, openFor: [], missedBy: [name] } : event)
+      else if (isMissed) this.#addEarlierLoss(name, event)
       else this.#add(name, event)
     }
   }

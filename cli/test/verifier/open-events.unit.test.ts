@@ -66,8 +66,23 @@ it('keeps an event that its consumer no longer wants, because a later release ma
   const open = new OpenEvents([lost])
   open.addResult(consumer('Shipping'), result('handled', lost))
   open.carryOver(lost, () => false)
-  expect(open.toCheckpoint(END).open).toEqual([lost])
+  expect(open.toCheckpoint(END).open).toMatchObject([{ eventId: lost.eventId, missedBy: ['Mail'] }])
   expect(open.earlierLosses).toEqual([])
+})
+
+it('counts an unwanted loss again when its consumer wants it, but not because a run could not read', () => {
+  const lost = { ...event(1), openFor: ['Mail'], missedBy: ['Mail'] }
+  let open = new OpenEvents([lost])
+  open.carryOver(lost, () => false)
+
+  const unwanted = open.toCheckpoint(END).open
+  open = new OpenEvents(unwanted)
+  for (const one of unwanted) open.carryOver(one, () => true)
+  expect(open.earlierLosses).toEqual([])
+
+  open = new OpenEvents(open.toCheckpoint(END).open)
+  open.addResult(MAIL, result('queued', lost))
+  expect(open.earlierLosses).toMatchObject([{ consumer: 'Mail' }])
 })
 
 it('gives up a loss once its consumer has no inbox that could show a repair', () => {
