@@ -14,7 +14,7 @@ import { type Backlog, MAX_TRANSIT_MS } from '../shared/consumers/queue-backlog.
 import { REPORT_WINDOW_MS } from '../shared/consumers/queue-cutoff.js'
 import { compareTimes } from '../shared/events/places.js'
 import { countShortfall, explainBacklog } from './backlog.js'
-import { sortForSending } from './checked-event.js'
+import { type CheckedEvent, sortForSending } from './checked-event.js'
 import type { ClassifiedEvent, ConsumerSnapshot, SubscribedEvent } from './consumer-snapshot.js'
 import type { InboxUse } from './inbox-use.js'
 import { Tally } from './tally.js'
@@ -84,9 +84,10 @@ export class ConsumerReconciler {
     const last = await this.#poll(clock, onWait)
     const round = { ...last, cutoff: await this.#readCutoff(last) }
     // The comparison with SQS's receives is approximate, so it may only withdraw a loss, and never fail a healthy consumer.
-    if (this.#findLoss(round).lostAtLeast > 0) {
+    const lost = new Set(this.#findLoss(round).missing.map(({ event }) => event))
+    if (lost.size > 0) {
       const since = await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding())
-      this.#markUnknown('otherReader', (publishedAt) => publishedAt < since)
+      this.#markUnknown('otherReader', (event) => lost.has(event) && event.publishedAt < since)
     }
     return this.#conclude(round)
   }
@@ -113,7 +114,7 @@ export class ConsumerReconciler {
     const after = await this.#reader.backlog()
     // This comes last, because any event's record can show that the function uses its inbox.
     const { from, to } = await this.#reader.inboxUse.findRecordedSpan(this.#oldestOutstanding(), startedAt)
-    this.#markUnknown('noRecords', (publishedAt) => publishedAt < from || publishedAt > to)
+    this.#markUnknown('noRecords', ({ publishedAt }) => publishedAt < from || publishedAt > to)
     // Meanwhile, a handled event may have left the queue, or a redriven one entered it. The higher count covers both.
     return { startedAt, backlog: { ...before, queued: Math.max(before.queued, after.queued) } }
   }
@@ -172,9 +173,9 @@ export class ConsumerReconciler {
   }
 
   /** Closes the outstanding events to which this reason applies. */
-  #markUnknown(code: UnknownCode, applies: (publishedAt: number) => boolean): void {
+  #markUnknown(code: UnknownCode, applies: (event: CheckedEvent) => boolean): void {
     for (const open of this.#open.splice(0))
-      if (isOutstanding(open) && applies(open.event.publishedAt)) this.#tally.addUnknown(open, { code })
+      if (isOutstanding(open) && applies(open.event)) this.#tally.addUnknown(open, { code })
       else this.#open.push(open)
   }
 

@@ -169,6 +169,20 @@ it('does not blame another reader for events that may still wait', async () => {
   expect(unknown).toMatchObject([{ code: 'queued' }])
 })
 
+it.each([
+  ['an earlier run', { known: ['taken'], queued: () => 1 }],
+  ['its age', { cutoff: START - 2 * HOUR, queued: () => 9 }],
+])('blames another reader only for the event that %s proves lost', async (_, world) => {
+  const events = [eventOf('taken', 3 * HOUR), eventOf('waiting')]
+  expect(await reconcile(events, { ...world, soleReaderSince: START })).toMatchObject({
+    missing: [],
+    unknown: [
+      { code: 'otherReader', eventIds: ['taken'] },
+      { code: 'queued', eventIds: ['waiting'] },
+    ],
+  })
+})
+
 it("sorts by time, but by version if the writers' clocks disagree", async () => {
   const version = (number: number, age: number) =>
     eventOf(`v${number}`, HOUR + age, {
