@@ -5,9 +5,9 @@ import { metadataIn } from './detail.js'
 
 type Envelope = Readonly<Record<string, unknown>>
 
-/** EventBridge's IDs have the form of a UUID. Any other envelope is hand-made, and a test's type may be a placeholder. */
-export function isFromEventBridge({ id }: Envelope): boolean {
-  return isUuid(id)
+/** EventBridge gives each event a new UUID and a time. Any other envelope is hand-made, and a test's type may be a placeholder. */
+export function isFromEventBridge({ id, time, detail }: Envelope): boolean {
+  return isUuid(id) && id !== metadataIn(detail)['eventId'] && Boolean(time)
 }
 
 /** Whether the metadata in the envelope's `detail` is about an event of another type. */

@@ -11,7 +11,8 @@ describe.each([
   ['flat', { shape: 'flat' }],
 ] as const)("another service's event, beside our %s one", (_, shape) => {
   const placed = defineEvent('Placed', { ...ORDER, ...shape })
-  const original = eventBridgeEvent(placed.create({ aggregateId: 'o-1', aggregateVersion: 1, data: {} }))
+  const event = placed.create({ aggregateId: 'o-1', aggregateVersion: 1, data: {} })
+  const original = eventBridgeEvent(event)
   const plain = { ...original, id: randomUUID(), 'detail-type': 'Packed', detail: { parcel: 'p' } }
   const copy = { ...plain, detail: { ...original.detail, parcel: 'p' } }
   const settings = { events: [placed], effects: 'transaction' } as const
@@ -98,6 +99,8 @@ describe.each([
   it.each([
     ['short', { 'detail-type': 'test', detail: original.detail }],
     ['complete', { ...original, id: '1', 'detail-type': 'test' }],
+    ['undated', { ...original, time: undefined, 'detail-type': 'test' }],
+    ['same-ID', { ...original, id: event.eventId, 'detail-type': 'test' }],
   ])("is not confused with a test's %s envelope, whose type is a placeholder", async (_, envelope) => {
     const Placed = vi.fn()
     await recordConsumer(defineConsumer('Audit', settings), { Placed }).handler(envelope)
