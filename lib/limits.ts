@@ -12,6 +12,9 @@ export const SORT_KEY_MAX_BYTES = 1024
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_BatchGetItem.html
 export const BATCH_GET_MAX_KEYS = 100
 
+// https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/read-write-operations.html
+export const READ_UNIT_BYTES = 4_096
+
 // https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_BatchExecuteStatement.html
 export const BATCH_STATEMENT_MAX = 25
 

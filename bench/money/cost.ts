@@ -1,3 +1,4 @@
+import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import type { Consumption } from '../shared/meter.js'
 import type { Usage } from '../units/counts.js'
 import { PRICE } from './prices.js'
@@ -121,7 +122,6 @@ export function storageCost(rowBytes: number): number {
 }
 
 const WRITE_UNIT_BYTES = 1_024
-const READ_UNIT_BYTES = 4_096
 
 /**
  * The capacity units for a single write and a single consistent read of an item. A transaction uses twice as many for

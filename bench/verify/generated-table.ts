@@ -8,6 +8,7 @@ import { setTimeout } from 'node:timers/promises'
 import type { AttributeValue, BatchGetItemInput, QueryInput } from '@aws-sdk/client-dynamodb'
 import { INBOX_ATTRIBUTE } from '../../lib/consumer/inbox/inbox-store.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
+import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { UNPUBLISHED_OWNERS } from '../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX } from '../../lib/store/layout.js'
 import { fenceTime, newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
@@ -16,7 +17,6 @@ import { SOURCE } from '../shared/environment.js'
 import { sampleEvent } from '../shared/rows.js'
 
 export const LATENCY = 20
-const READ_UNIT_BYTES = 4_096
 const RETENTION = 7 * 86_400_000
 
 type Item = Record<string, AttributeValue>

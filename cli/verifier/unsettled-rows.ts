@@ -4,6 +4,7 @@
 // one short slice of time after another. When the run's time is up, the checkpoint can move to the end of the last whole
 // slice. All slices go to one reconciler, because a queued message must not excuse a lost event in each of them.
 
+import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { rowKey } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
 import type { Deployment } from '../commands/shared/deployment/deployment.js'
@@ -25,7 +26,6 @@ const SLICE_GROWTH = 8
 const LONGEST_SLICE_MS = 3_600_000
 /** A scan cannot be continued by the next run, so it must be sure to end in time. */
 const MAX_SCANNED = { items: 500_000, bytes: 1e9, secondsOfCapacity: 120 } as const
-const READ_UNIT_BYTES = 4_096
 
 type Pages = AsyncGenerator<readonly PublishedEvent[]>
 

@@ -2,7 +2,7 @@
 
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import { pMapIterable } from 'p-map'
-import { BATCH_GET_MAX_KEYS } from '../../../../lib/limits.js'
+import { BATCH_GET_MAX_KEYS, READ_UNIT_BYTES } from '../../../../lib/limits.js'
 import { ATTRIBUTE } from '../../../../lib/store/layout.js'
 import type { StoredRow } from '../../../../lib/store/outbox-store.js'
 import { keyAttributes, type RowKey, regionIn } from '../../../../lib/store/row.js'
@@ -57,7 +57,6 @@ type SomeKeys = KeyPages | readonly (readonly RowKey[])[]
 const CONCURRENT_BATCHES = 8
 /** The index normally follows the table within a fraction of this time. Milliseconds. */
 export const INDEX_LAG = 2_000
-const READ_UNIT_BYTES = 4_096
 /** On demand, in us-east-1. */
 const USD_PER_READ_UNIT = 0.125 / 1e6
 
