@@ -53,7 +53,7 @@ export class KeptSearch {
 
   /** It never throws. @param queued the queue's letters, whose neighbours may be in the bucket */
   async find(search: Search, queued: readonly Letter[]): Promise<KeptFindings> {
-    const { ids = [], filters = {}, withNeighbours } = search
+    const { ids = [], filters = {}, withNeighbours, onEventTag } = search
     // An event can have several letters, and the keys show them all without a download.
     const enough = (ids.length === 0 ? search.enough : undefined) ?? Number.POSITIVE_INFINITY
     const mayMatch = keyFilter(search)
@@ -76,6 +76,7 @@ export class KeptSearch {
     }
     try {
       for await (const keys of this.#bucket.pages()) {
+        if (onEventTag) for (const tag of listEventTags(keys)) onEventTag(tag)
         const candidates = keys.filter(mayMatch)
         passedOver += keys.length - candidates.length
         if (withNeighbours) others.push(...keys.filter((key) => !mayMatch(key)))
@@ -107,6 +108,10 @@ export class KeptSearch {
   }
 }
 
+function listEventTags(keys: readonly string[]): string[] {
+  return keys.flatMap((key) => parseKeptKey(key)?.tags?.event ?? [])
+}
+
 /** Whether a key's letter can match. A key without tags rules nothing out. */
 function keyFilter({ ids = [], filters: { aggregate } = {}, onEventTag }: Search): (key: string) => boolean {
   const messageIds = new Set(possibleIds(ids))
@@ -115,10 +120,7 @@ function keyFilter({ ids = [], filters: { aggregate } = {}, onEventTag }: Search
   return (key) => {
     const { messageId = '', tags } = parseKeptKey(key) ?? {}
     if (tags === undefined) return true
-    if (onEventTag !== undefined) {
-      onEventTag(tags.event)
-      return false
-    }
+    if (onEventTag !== undefined) return false
     const hasId = ids.length === 0 || messageIds.has(messageId) || events.has(tags.event)
     return hasId && (wanted === undefined || tags.aggregate === wanted)
   }
