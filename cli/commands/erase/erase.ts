@@ -2,7 +2,7 @@
 // nothing, so a second run finishes an interrupted one.
 //
 // The exit code is 0 if all of these hold for every aggregate (`result.ts`). A dry run needs only 1, 2 and 5. Unless 1 to 3
-// hold, no aggregate is erased.
+// hold, `preview` in `report.ts` asks no question, and no aggregate is erased.
 //
 // 1. The outbox was found, and the search could read the table.
 // 2. No name looks mistyped. A name looks mistyped if it has no events, while a similar name has some.
