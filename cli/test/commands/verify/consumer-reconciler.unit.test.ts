@@ -170,8 +170,8 @@ it('does not blame another reader for events that may still wait', async () => {
 })
 
 it.each([
-  ['an earlier run', { known: ['taken'], queued: () => 1 }],
-  ['its age', { cutoff: START - 2 * HOUR, queued: () => 9 }],
+  ['an earlier run', { known: ['taken'], queued: (): number => 1 }],
+  ['its age', { cutoff: START - 2 * HOUR, queued: (): number => 9 }],
 ])('blames another reader only for the event that %s proves lost', async (_, world) => {
   const events = [eventOf('taken', 3 * HOUR), eventOf('waiting')]
   expect(await reconcile(events, { ...world, soleReaderSince: START })).toMatchObject({
