@@ -66,7 +66,7 @@ it('keeps an event that its consumer no longer wants, because a later release ma
   const open = new OpenEvents([lost])
   open.addResult(consumer('Shipping'), result('handled', lost))
   open.carryOver(lost, () => false)
-  expect(open.toCheckpoint(END).open).toMatchObject([{ eventId: lost.eventId, missedBy: ['Mail'] }])
+  expect(open.toCheckpoint(END).open).toEqual([{ ...lost, openFor: [] }])
   expect(open.earlierLosses).toEqual([])
 })
 
