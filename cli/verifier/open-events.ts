@@ -103,7 +103,7 @@ export class OpenEvents {
       const event = toOpenEvent(previous, name)
       const isMissed = previous.missedBy.includes(name)
       const isUnwanted = !isUnchecked(name) || !previous.openFor.includes(name)
-      // That may be a rollback, which the next release undoes.
+      // An unwanted event is kept, because the consumer may want it again once a rollback is over.
       if (isUnwanted) this.#optional.add(isMissed ? { ...event, openFor: [], missedBy: [name] } : event)
       else if (isMissed) this.#addEarlierLoss(name, event)
       else this.#add(name, event)
