@@ -94,4 +94,15 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/recipes/bulk-import.md',
     'docs/sources.md#start-a-workflow',
   ],
+  '0.7.0': [
+    'docs/alarms.md',
+    'docs/decisions/0039-essential-alarms.md',
+    'docs/nightly-check.md#consumers-in-other-apps',
+    'docs/nightly-check.md#cost-and-size',
+    'docs/nightly-check.md#start-a-run-by-hand',
+    'docs/operations.md#repair-a-consumer-after-a-restore',
+    'docs/operations.md#restore-from-a-backup',
+    'docs/verify.md#a-function-that-reads-the-dead-letters',
+    'docs/verify.md#drop-what-is-missing',
+  ],
 }
