@@ -29,7 +29,7 @@ export const MAX_LEFT_IN_QUEUE = 10_000
 /** The most messages that SQS accepts or returns in one call. */
 const BATCH = 10
 
-/** The time to put the young letters back and to go through the bucket. Milliseconds. */
+/** The time to put the hidden letters back and to go through the bucket. Milliseconds. */
 const RESERVE = 90_000
 
 interface KeeperOptions {
@@ -43,14 +43,13 @@ interface KeeperOptions {
   readonly telemetry: TelemetrySink
 }
 
-/** All that the keeper remembers of a letter that stays. Their bodies together would not fit into its memory. */
-interface Hidden {
-  readonly receiptHandle?: string
+interface Received {
+  readonly letter: KeptLetter
+  readonly receiptHandle: ReceiptHandle
 }
 
-interface Received extends Hidden {
-  readonly letter: KeptLetter
-}
+/** All that the keeper remembers of a letter that stays. Their bodies together would not fit into its memory. */
+type ReceiptHandle = string | undefined
 
 /**
  * Moves a consumer's dead letters to its bucket before SQS deletes them. A letter leaves the queue only after S3 has
@@ -66,18 +65,19 @@ export class Keeper {
   /** @throws if any work is left undone, so that an alarm reports it. The next run continues. */
   async run(context: InvocationContext): Promise<void> {
     const { bucket, keepFor = Number.POSITIVE_INFINITY, clock, telemetry } = this.#options
-    const left: Hidden[] = []
+    const hidden = new Set<ReceiptHandle>()
     const onward = await this.#onwardMove()
     try {
       // If SQS counts each look, a letter that stays would soon be gone.
-      await this.#move(left, onward === undefined ? MAX_LEFT_IN_QUEUE : 0, context)
+      await this.#move(hidden, onward === undefined ? MAX_LEFT_IN_QUEUE : 0, context)
     } finally {
       // The user's limit and the dead-letter alarm must not depend on the queue.
       try {
         // An empty bucket reports nothing, because CloudWatch charges for each hour in which a metric has a value.
         telemetry.count(CONSUMER_METRIC.kept, await bucket.deleteBefore(clock.now() - keepFor))
       } finally {
-        await this.#putBack(left)
+        // Lambda repeats a failed run after a minute. If that run saw no letters, it would succeed, and keep the alarm off.
+        await this.#putBack([...hidden])
       }
     }
     // A letter that SQS made brings its receive count along, so even the first look can move it on, unseen.
@@ -104,20 +104,22 @@ export class Keeper {
     }
   }
 
-  /** @param left collects the letters that stay in the queue. They are hidden, so that SQS shows the others. */
-  async #move(left: Hidden[], maxLeft: number, context: InvocationContext): Promise<void> {
+  /** @param hidden collects the letters that are received and not deleted. They are hidden, so that SQS shows the others. */
+  async #move(hidden: Set<ReceiptHandle>, maxLeft: number, context: InvocationContext): Promise<void> {
     const { bucket, telemetry } = this.#options
     while (context.getRemainingTimeInMillis() > RESERVE) {
       const batch = await this.#receive(context)
       if (batch.length === 0) return
-      const staying = left.length < maxLeft ? this.#staying(batch) : []
-      left.push(...staying.map(({ receiptHandle }) => ({ receiptHandle })))
+      const staying = hidden.size < maxLeft ? this.#staying(batch) : []
+      for (const { receiptHandle } of batch) hidden.add(receiptHandle)
       const moving = batch.filter((received) => !staying.includes(received))
       if (moving.length === 0) continue
       await Promise.all(moving.map(({ letter }) => bucket.add(letter)))
-      await this.#delete(moving)
-      for (const { letter } of moving)
+      await this.#delete(moving.map(({ receiptHandle }) => receiptHandle))
+      for (const { letter, receiptHandle } of moving) {
+        hidden.delete(receiptHandle)
         telemetry.info('Moved a dead letter to the bucket', { messageId: letter.messageId })
+      }
     }
     throw new Error('The keeper ran out of time before it had read the whole dead-letter queue')
   }
@@ -154,7 +156,7 @@ export class Keeper {
     return Messages.map((message) => ({ letter: keptLetter(message), receiptHandle: message.ReceiptHandle }))
   }
 
-  async #delete(batch: readonly Received[]): Promise<void> {
+  async #delete(batch: readonly ReceiptHandle[]): Promise<void> {
     const { client, queueUrl } = this.#options
     const { Failed: [failure] = [] } = await client.send(
       new DeleteMessageBatchCommand({ QueueUrl: queueUrl, Entries: entries(batch) }),
@@ -164,9 +166,9 @@ export class Keeper {
   }
 
   /** An entry that fails needs no handling, because its letter reappears when this invocation's time is up. */
-  async #putBack(left: readonly Hidden[]): Promise<void> {
+  async #putBack(hidden: readonly ReceiptHandle[]): Promise<void> {
     const { client, queueUrl } = this.#options
-    for (const batch of chunk(left, BATCH))
+    for (const batch of chunk(hidden, BATCH))
       await client.send(
         new ChangeMessageVisibilityBatchCommand({
           QueueUrl: queueUrl,
@@ -176,6 +178,6 @@ export class Keeper {
   }
 }
 
-function entries(batch: readonly Hidden[]): { Id: string; ReceiptHandle: string | undefined }[] {
-  return batch.map(({ receiptHandle }, place) => ({ Id: String(place), ReceiptHandle: receiptHandle }))
+function entries(batch: readonly ReceiptHandle[]): { Id: string; ReceiptHandle: ReceiptHandle }[] {
+  return batch.map((receiptHandle, place) => ({ Id: String(place), ReceiptHandle: receiptHandle }))
 }

@@ -189,6 +189,18 @@ it.each([false, true])('loses nothing when any one call fails (took effect: %s)'
   }
 })
 
+it.each([
+  ['an upload', 1],
+  ['the deletion', 3],
+])(
+  'puts every letter back if %s fails, so that the next run cannot succeed without them',
+  async (_, failAt) => {
+    const { run, hidden } = setUp([...many(2, 'old', 8), ...many(1, 'young', 1)], { failAt })
+    await expect(run()).rejects.toThrow('interrupted')
+    expect([...hidden]).toEqual([])
+  },
+)
+
 it('fails if SQS does not delete a moved letter, but still emits its metric', async () => {
   const { run, telemetry } = setUp(many(2, 'old', 8), { refuses: 'old1' })
   await expect(run()).rejects.toThrow('SQS did not delete a dead letter that is now in the bucket: Refused')

@@ -129,6 +129,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/dead-letter/keeper.unit.test.ts',
   },
   {
+    without: 'putting back the letters that a failed run could not move',
+    file: 'lib/dead-letter/keeper.ts',
+    text: 'for (const { receiptHandle } of batch) hidden.add(receiptHandle)',
+    instead: 'for (const { receiptHandle } of staying) hidden.add(receiptHandle)',
+    killedBy: 'test/dead-letter/keeper.unit.test.ts',
+  },
+  {
     without: "moving a standard queue's old letter from behind a young one of its group",
     file: 'lib/dead-letter/keeper.ts',
     text: 'if (sequenceNumber === undefined) return isYoung',

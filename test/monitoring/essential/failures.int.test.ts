@@ -1,12 +1,13 @@
 import { expect, it, vi } from 'vitest'
 import { readRunbook } from '../../support/docs/runbook.js'
-import { DECIDING_FAILURES, OTHER_FAILURES } from './failures.js'
+import { DECIDING_FAILURES, DENIED_CALLS, OTHER_FAILURES } from './failures.js'
 import { setUpShop } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
 const MINUTE = 60_000
-const ALL = [...DECIDING_FAILURES, ...OTHER_FAILURES]
+const USUAL = [...DECIDING_FAILURES, ...DENIED_CALLS]
+const ALL = [...USUAL, ...OTHER_FAILURES]
 
 it('each alarm of the runbook has a failure', () => {
   const alarms = readRunbook().filter(
@@ -15,7 +16,7 @@ it('each alarm of the runbook has a failure', () => {
   expect(ALL.flatMap(({ sections }) => sections).sort()).toEqual(alarms.map(({ heading }) => heading).sort())
 })
 
-for (const failure of process.env['OUTBOX_LONG_TESTS'] === '1' ? ALL : DECIDING_FAILURES) {
+for (const failure of process.env['OUTBOX_LONG_TESTS'] === '1' ? ALL : USUAL) {
   const [alarm, limit] = failure.pages
   it(`${alarm} pages when ${failure.what}`, async ({ annotate }) => {
     const shop = await setUpShop(failure)

@@ -3,6 +3,7 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
+import { jsonResponse } from 'serverless-outbox/local'
 import { newFence } from '../../../lib/store/row.js'
 import { runAwsCli } from '../../operations/aws-cli.js'
 import { killCaller, REDRIVE, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
@@ -48,6 +49,17 @@ const refuse = (code: string): Step =>
     kind: 'partial',
     code,
     entries: ({ Detail }) => String(Detail).includes('"late"'),
+  })
+const deny = (caller: string, service: string, operation: string): Step =>
+  inject({ service, operation, caller, kind: 'error', code: 'AccessDenied', status: 403 })
+/** Shows the keeper letters that are eight days old. Simulating those days would take minutes. */
+const backdateLetters: Step = ({ cloud }) =>
+  cloud.intercept(async ({ caller, operation }, next) => {
+    const response = await next()
+    if (caller.name !== cloud.logicalId(`${MAIL}/Keeper`) || operation !== 'ReceiveMessage') return response
+    const backdate = (name: string, value: unknown) =>
+      name === 'SentTimestamp' ? String(Number(value) - 8 * 86_400_000) : value
+    return jsonResponse(JSON.parse(Buffer.from(response.body).toString(), backdate))
   })
 const unreachable = (queue: string): Step =>
   inject({
@@ -142,6 +154,48 @@ export const DECIDING_FAILURES: readonly Failure[] = [
     cause: steps(inject({ service: 'dynamodb', caller: SWEEPER, kind: 'throttle' }), publish('late', 1)),
     pages: ['sweeps-incomplete', 16],
     says: { doctor: /DynamoDB throttled the index/ },
+  },
+]
+
+/** One call of each function is denied. The function still runs, and Lambda's retry of a failed run must not hide that. */
+export const DENIED_CALLS: readonly Failure[] = [
+  {
+    sections: [],
+    what: 'the relay may not mark a row',
+    cause: steps(
+      deny(RELAY, 'dynamodb', 'BatchExecuteStatement'),
+      deny(RELAY, 'dynamodb', 'UpdateItem'),
+      publish(),
+    ),
+    pages: LATE,
+  },
+  {
+    sections: [],
+    what: 'the sweeper may not send an event',
+    cause: steps(deny(SWEEPER, 'events', 'PutEvents'), publish('late', 1)),
+    pages: LATE,
+  },
+  {
+    sections: [],
+    what: 'the redrive function may not change a row',
+    cause: steps(deny(REDRIVE, 'dynamodb', 'UpdateItem'), makeDeadLetter, wait(4), moveNotices, wait(5)),
+    pages: ['dead-letters', 4],
+    says: { doctor: /1 event is dead/, status: /redrive queue +1 message/ },
+  },
+  {
+    sections: [],
+    what: 'the hourly check may not read the index',
+    consumer: 'added',
+    props: () => ({ ...RARE_SWEEPS, archive: true, verify: { hourly: true } }),
+    cause: steps(deny('Shop/Outbox/Verifier', 'dynamodb', 'Query'), publish()),
+    pages: ['verify-failing', 5 * 60],
+  },
+  {
+    ...WITH_CONSUMER,
+    sections: [],
+    what: 'a keeper may not upload a letter',
+    cause: steps(deny(`${MAIL}/Keeper`, 's3', 'PutObject'), backdateLetters, publish('dies')),
+    pages: ['keeper-failing', 4 * 60],
   },
 ]
 
