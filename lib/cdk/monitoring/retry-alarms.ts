@@ -25,7 +25,9 @@ export function retryAlarms(
   const { consumerName } = consumer
   const failing = Duration.seconds(Math.min(LONGEST_FAILING, Math.ceil(seconds(giveUpAfter) / 4)))
   const betweenCrashes = Math.max(seconds(visibilityTimeout), seconds(backoffCap))
-  const crashing = Math.min(DAY, CRASHES * Math.ceil(betweenCrashes / seconds(PERIOD)) * seconds(PERIOD))
+  const crashing = Duration.seconds(
+    Math.min(DAY, CRASHES * Math.ceil(betweenCrashes / seconds(PERIOD)) * seconds(PERIOD)),
+  )
   const period = Duration.hours(1)
   return {
     // SQS's own age metric leaves out a message that has been received three times.
@@ -39,7 +41,12 @@ export function retryAlarms(
     // A handler that crashes reports nothing, and with `retry` SQS gives its messages hundreds of tries.
     consumerCrashing: {
       meaning: `The handler of the consumer ${consumerName} keeps crashing, timing out or failing to start.`,
-      metric: handler.metricErrors({ statistic: Stats.SUM, period: Duration.seconds(crashing) }),
+      // An idle function reports nothing. CloudWatch would fill that gap with the earlier crashes, and fire again.
+      metric: sumOf(
+        'Crashes',
+        { errors: handler.metricErrors({ statistic: Stats.SUM, period: crashing }) },
+        crashing,
+      ),
       comparison: ComparisonOperator.GREATER_THAN_OR_EQUAL_TO_THRESHOLD,
       threshold: CRASHES,
     },

@@ -42,3 +42,16 @@ describe('keeper-failing', () => {
     expect(statesAt([599, 602], { first: 600, queueUntil: 360 })).toEqual(['ALARM', 'OK'])
   })
 })
+
+describe('consumer-crashing', () => {
+  const template = setUpConsumerStack({ retry: true }).template()
+  const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxShippingAlarmsConsumerCrashing')
+
+  it('fires once if the function is idle after its crashes', () => {
+    const { at } = alarmHistory(Properties as unknown as AlarmProperties, 240, (minute) => ({
+      Errors: [1, 2, 5, 9, 18].includes(minute) ? 1 : minute === 30 && 0,
+    }))
+    const states = Array.from({ length: 240 }, (_, minute) => (at(minute + 1).state === 'ALARM' ? 'A' : '.'))
+    expect(states.join('')).toMatch(/^\.+A+\.+$/)
+  })
+})

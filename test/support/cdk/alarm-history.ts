@@ -25,9 +25,8 @@ export function alarmHistory(
 ): AlarmHistory {
   // A scenario has only one resource for each metric, so the dimensions can go.
   const plain = JSON.parse(JSON.stringify(properties, (key, value) => (key === 'Dimensions' ? [] : value)))
-  const namespaces = new Map(
-    properties?.Metrics?.map(({ MetricStat: stat }) => [stat?.Metric.MetricName, stat?.Metric.Namespace]),
-  )
+  const metrics = properties?.Metrics?.map(({ MetricStat }) => MetricStat?.Metric) ?? [properties]
+  const namespaces = new Map(metrics.map((metric) => [metric?.MetricName, metric?.Namespace]))
   const timeOf = (minute: number): number => Date.UTC(2026, 0, 1) + minute * MINUTE
   const store = new MetricStore()
   for (let minute = -2 * LEAD_MINUTES; minute < minutes; minute += 1)
