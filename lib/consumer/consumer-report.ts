@@ -82,6 +82,15 @@ export class ConsumerReport {
     this.#telemetry.warn(GUESSED_TRANSFORM, { eventType })
   }
 
+  /** It warns of every such message, because this line may be all that is left of one that is skipped. */
+  typesDiffer(envelopeType: string, metadataType: string, of: About): void {
+    this.#telemetry.warn(
+      `An event has the type \`${envelopeType}\` in its envelope, but \`${metadataType}\` in its metadata. ` +
+        'If it was not handled as you meant, see docs/sources.md#define-a-plain-event',
+      { ...logged(of), eventType: envelopeType },
+    )
+  }
+
   ignored(): void {
     this.#telemetry.count(CONSUMER_METRIC.ignored, 1)
   }

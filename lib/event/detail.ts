@@ -52,6 +52,14 @@ export function detailText(
   return `{"${FLAT_FIELD}":{${head}${secondRun}}${fields === '' ? '' : `,${fields}`}}`
 }
 
+/** Whether a parsed `detail` has no member that `detailText` does not write into a standard one. */
+export function hasOnlyStandardMembers(detail: unknown): boolean {
+  return (
+    isPlainObject(detail) &&
+    Object.keys(detail).every((name) => ['metadata', 'data', 'secondRun'].includes(name))
+  )
+}
+
 /** Rearranges a parsed flat `detail` as `{ metadata, data }`. Any other value is returned as it is. */
 export function standardDetail(detail: unknown): unknown {
   if (!isPlainObject(detail)) return detail

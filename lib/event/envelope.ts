@@ -1,5 +1,6 @@
 // The envelope's `detail-type` says what an event is, because that is what the rule matched. A service may answer an
 // event with `{ ...event.detail, parcel }` under its own type. The metadata in that detail is about the first event.
+// A consumer makes one exception, in `findPlainDefinition`: a standard detail that was only passed on.
 import { isUuid } from '../util/guards.js'
 import { metadataIn } from './detail.js'
 

@@ -1,6 +1,6 @@
 import { OutboxError } from '../../errors.js'
 import type { ConsumedDefinition } from '../../event/define-event.js'
-import { FLAT_FIELD, metadataIn, standardDetail } from '../../event/detail.js'
+import { FLAT_FIELD, hasOnlyStandardMembers, metadataIn, standardDetail } from '../../event/detail.js'
 import { hasCopiedMetadata, isFromEventBridge } from '../../event/envelope.js'
 import type { FieldHashes } from '../../event/second-run.js'
 import { aggregateIdAt } from '../../event/unreadable-event.js'
@@ -60,12 +60,27 @@ export interface Metadata {
 }
 
 type Members = Readonly<Record<string, unknown>>
-type DefinitionOf = (type: string) => ConsumedDefinition | undefined
+
+/** What a consumer knows about the types of its events. */
+export interface Reader {
+  /** Finds a type's definition, which may allow events without metadata. */
+  readonly definitionOf?: (type: string) => ConsumedDefinition | undefined
+  /** Whether a handler takes the types that have no definition. */
+  readonly handlesAnyType?: boolean
+  /** Called if the envelope's type is not the one in its metadata, whatever then becomes of the event. */
+  readonly onTypesDiffer?: (envelopeType: string, metadataType: string) => void
+}
+
+/** Says which aggregate an event without metadata of its own belongs to. */
+interface PlainDefinition extends Pick<ConsumedDefinition, 'type' | 'aggregateType'> {
+  /** @throws OutboxError INVALID_EVENT if the data has no ID */
+  readonly aggregateIdIn: (data: Members) => string
+}
 
 /** The event ID has a length limit because it becomes part of the inbox's key. */
 const ID_MAX_CHARACTERS = 512
 
-const isText = (value: unknown): boolean => typeof value === 'string' && value !== ''
+const isText = (value: unknown): value is string => typeof value === 'string' && value !== ''
 const isId = (value: unknown): boolean => isText(value) && String(value).length <= ID_MAX_CHARACTERS
 const isCount =
   (from: number) =>
@@ -103,11 +118,10 @@ const RULES: Readonly<
  * field and the problem, but never the value.
  * https://docs.aws.amazon.com/eventbridge/latest/ref/overiew-event-structure.html
  *
- * @param definitionOf finds a type's definition, which may allow events without metadata
  * @throws OutboxError INVALID_EVENT naming the invalid member
  * @throws OutboxError UNKNOWN_EVENT if the event has neither metadata of its own nor a definition
  */
-export function readMessage(body: unknown, definitionOf?: DefinitionOf): Message {
+export function readMessage(body: unknown, reader: Reader = {}): Message {
   const outer = typeof body === 'string' ? parsed(body) : body
   if (Array.isArray(outer))
     throw invalid(
@@ -121,7 +135,7 @@ export function readMessage(body: unknown, definitionOf?: DefinitionOf): Message
       "an outbox event, got an SNS notification: turn on raw message delivery in the topic's subscription",
     )
   const isEnvelope = 'detail' in outer && 'detail-type' in outer
-  const plain = isEnvelope ? findPlainDefinition(outer, definitionOf) : undefined
+  const plain = isEnvelope ? findPlainDefinition(outer, reader) : undefined
   if (plain !== undefined) return readWithoutMetadata(outer, plain)
   const detail = standardDetail(isEnvelope ? outer['detail'] : outer)
   const path = isEnvelope ? 'detail' : 'body'
@@ -142,14 +156,39 @@ export function readMessage(body: unknown, definitionOf?: DefinitionOf): Message
 }
 
 /** The definition of an event that has no metadata of its own. Undefined if the event must be read by its metadata. */
-function findPlainDefinition(envelope: Members, definitionOf?: DefinitionOf): ConsumedDefinition | undefined {
-  const eventType = String(envelope['detail-type'])
-  if (metadataIn(envelope['detail'])['eventType'] === eventType) return undefined
-  const definition = definitionOf?.(eventType)
-  if (definition === undefined && isFromEventBridge(envelope))
-    throw unknownPlainType(eventType, hasCopiedMetadata(envelope))
-  const expectsPlain = (definition?.shape ?? definition?.aggregateIdPath) !== undefined
-  return expectsPlain || hasCopiedMetadata(envelope) ? definition : undefined
+function findPlainDefinition(envelope: Members, reader: Reader): PlainDefinition | undefined {
+  const type = String(envelope['detail-type'])
+  const { eventType, aggregateType, aggregateId } = metadataIn(envelope['detail'])
+  if (eventType === type) return undefined
+  if (isText(eventType)) reader.onTypesDiffer?.(type, eventType)
+  const isCopy = hasCopiedMetadata(envelope)
+  const definition = reader.definitionOf?.(type)
+  if (definition !== undefined)
+    return isCopy || (definition.shape ?? definition.aggregateIdPath) !== undefined
+      ? asPlain(definition)
+      : undefined
+  // A test made this envelope, or a bridge has passed the outbox's event on under another name.
+  if (!isFromEventBridge(envelope) || (isCopy && hasOnlyStandardMembers(envelope['detail']))) return undefined
+  if (isCopy && reader.handlesAnyType && isText(aggregateType) && isText(aggregateId))
+    return { type, aggregateType, aggregateIdIn: () => aggregateId }
+  throw unknownPlainType(type, isCopy)
+}
+
+function asPlain({ type, aggregateType, aggregateIdPath }: ConsumedDefinition): PlainDefinition {
+  if (aggregateIdPath === undefined)
+    throw invalid(
+      'detail',
+      `an outbox event, got one without metadata: set \`aggregateIdPath\` in the definition of \`${type}\`, then redrive`,
+    )
+  const aggregateIdIn = (data: Members): string => {
+    const aggregateId = aggregateIdAt(data, aggregateIdPath)
+    if (aggregateId !== undefined) return aggregateId
+    throw invalid(
+      `detail.${aggregateIdPath}`,
+      "a non-empty string or a whole number, because it is the definition's `aggregateIdPath`: if the ID is in another field, correct that option, then redrive",
+    )
+  }
+  return { type, aggregateType, aggregateIdIn }
 }
 
 /** The `path` of an UNKNOWN_EVENT whose metadata is about another type. */
@@ -165,31 +204,20 @@ function unknownPlainType(eventType: string, isCopy: boolean): OutboxError {
 }
 
 /** Reads a bare event, or one that was sent with PutEvents. Its whole `detail` is the data. */
-function readWithoutMetadata(envelope: Members, definition: ConsumedDefinition): Message {
-  const { type: eventType, aggregateType, aggregateIdPath } = definition
+function readWithoutMetadata(envelope: Members, definition: PlainDefinition): Message {
+  const { type: eventType, aggregateType, aggregateIdIn } = definition
   const { id, time, detail } = envelope
-  if (aggregateIdPath === undefined)
-    throw invalid(
-      'detail',
-      `an outbox event, got one without metadata: set \`aggregateIdPath\` in the definition of \`${eventType}\`, then redrive`,
-    )
   if (!isMembers(detail)) throw invalid('detail', 'a JSON object')
   if (!isId(id)) throw invalid('id', RULES.eventId.rule)
   const occurredAt = new Date(typeof time === 'string' ? time : Number.NaN)
   if (Number.isNaN(occurredAt.getTime())) throw invalid('time', 'an ISO 8601 time')
   const { [FLAT_FIELD]: _, ...data } = detail
-  const aggregateId = aggregateIdAt(data, aggregateIdPath)
-  if (aggregateId === undefined)
-    throw invalid(
-      `detail.${aggregateIdPath}`,
-      "a non-empty string or a whole number, because it is the definition's `aggregateIdPath`: if the ID is in another field, correct that option, then redrive",
-    )
   return {
     metadata: minimalMetadata({
       eventId: String(id),
       eventType,
       aggregateType,
-      aggregateId,
+      aggregateId: aggregateIdIn(data),
       occurredAt: occurredAt.toISOString(),
     }),
     data,

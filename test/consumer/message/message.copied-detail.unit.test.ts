@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
-import { defineConsumer, defineEvent, on } from '../../../lib/index.js'
-import { eventBridgeEvent, recordConsumer } from '../../../lib/testing/index.js'
+import { createConsumer, defineConsumer, defineEvent, on } from '../../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
+import { capturedOutput } from '../../support/output.js'
 
 const ORDER = { version: 1, aggregateType: 'Order', schema: z.looseObject({}) }
 
@@ -11,7 +12,7 @@ describe.each([
   ['flat', { shape: 'flat' }],
 ] as const)("another service's event, beside our %s one", (_, shape) => {
   const placed = defineEvent('Placed', { ...ORDER, ...shape })
-  const event = placed.create({ aggregateId: 'o-1', aggregateVersion: 1, data: {} })
+  const event = placed.create({ aggregateId: 'o-1', aggregateVersion: 1, data: {}, context: { tenant: 't' } })
   const original = eventBridgeEvent(event)
   const plain = { ...original, id: randomUUID(), 'detail-type': 'Packed', detail: { parcel: 'p' } }
   const copy = { ...plain, detail: { ...original.detail, parcel: 'p' } }
@@ -30,12 +31,6 @@ describe.each([
       expect([Placed.mock.calls.length, retries.length, deadLetters.length]).toEqual([1, 2, 0])
     })
 
-    it("does not reach the handler '*', because it has no aggregate", async () => {
-      const audit = defineConsumer('Audit', { ...settings, allEvents: true })
-      const { deliver } = recordConsumer(audit, { Placed: vi.fn(), '*': vi.fn() })
-      await expect(deliver(foreign)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
-    })
-
     it("is skipped with `onUnknown: 'ignore'`, and does not take our event's place", async () => {
       const Placed = vi.fn()
       const audit = defineConsumer('Audit', settings)
@@ -46,6 +41,60 @@ describe.each([
       await deliver(original)
       expect(Placed).toHaveBeenCalledOnce()
       await expect(handler('{')).rejects.toMatchObject({ code: 'INVALID_EVENT' })
+    })
+  })
+
+  describe("at the handler '*'", () => {
+    const setUp = () => {
+      const other = vi.fn()
+      const audit = defineConsumer('Audit', { ...settings, allEvents: true })
+      return { other, ...recordConsumer(audit, { Placed: vi.fn(), '*': other }) }
+    }
+
+    it('arrives once with a copied detail, under its own type and ID, and without a version or a context', async () => {
+      const { other, deliver } = setUp()
+      await deliver(original, copy, copy)
+      expect(other.mock.calls.map(([received]) => received)).toMatchObject([
+        {
+          eventId: copy.id,
+          eventType: 'Packed',
+          aggregateType: 'Order',
+          aggregateId: 'o-1',
+          aggregateVersion: undefined,
+          data: { parcel: 'p' },
+        },
+      ])
+      expect(other.mock.calls[0]?.[0].context).toEqual({})
+    })
+
+    it('fails with its own detail, because it has no aggregate', async () => {
+      await expect(setUp().deliver(plain)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
+    })
+  })
+
+  describe("in the consumer's log", () => {
+    const output = capturedOutput()
+    const warningsFor = async (envelope: typeof original) => {
+      const handler = createConsumer({ events: [on(placed, () => {})], onUnknown: 'ignore' })
+      expect(await handler(sqsEvent([envelope]))).toEqual({ batchItemFailures: [] })
+      return (
+        output().match(/"WARN".*`Packed` in its envelope, but `Placed` in its metadata.*"messageId"/g) ?? []
+      )
+    }
+
+    it.each([
+      ['skipped', copy],
+      ['renamed', { ...copy, detail: original.detail }],
+      ['hand-made', { ...copy, id: '1' }],
+    ])('has a warning that names both types if it is %s', async (_, envelope) => {
+      expect(await warningsFor(envelope)).toHaveLength(1)
+    })
+
+    it.each([
+      ['our event', original],
+      ['an event without metadata', plain],
+    ])('has no such warning for %s', async (_, envelope) => {
+      expect(await warningsFor(envelope)).toEqual([])
     })
   })
 
@@ -74,9 +123,9 @@ describe.each([
     })
   })
 
-  it("names the fix for a test's envelope that has a UUID and a placeholder for the type", async () => {
+  it("names the fix for a test's envelope that looks like a copy", async () => {
     const { deliver } = recordConsumer(defineConsumer('Audit', settings), { Placed: vi.fn() })
-    await expect(deliver({ ...original, 'detail-type': 'test' })).rejects.toThrow(
+    await expect(deliver({ ...copy, 'detail-type': 'test' })).rejects.toThrow(
       'set `detail-type` to `metadata.eventType`',
     )
   })

@@ -183,4 +183,12 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.3.0', '0.4.0', '0.5.0'],
     edits: [['outbox/running-transactions.unit', "'`inbox.outbox`'", "'to a consumer as `outbox`'"]],
   },
+  {
+    why: "An event under another name failed or was skipped, and the handler '*' lost copies. 0.6.0 handled both.",
+    releases: ['0.7.0'],
+    edits: [
+      ['consumer/message/message.copied-detail.unit', /('\*': vi\.fn\(\) \}\)\n).+/, "$1expect(await deliver(foreign).then(() => 'handled', ({ code }) => code)).toBe(foreign === copy ? 'handled' : 'UNKNOWN_EVENT')"],
+      ['consumer/message/message.copied-detail.unit', "deliver({ ...original, 'detail-type': 'test' })", "deliver({ ...copy, 'detail-type': 'test' })"],
+    ],
+  },
 ]
