@@ -17,7 +17,7 @@ interface Manager {
 }
 
 const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
-  npm: { command: 'npm', exec: ['exec', '--no', '--'] },
+  npm: { command: 'npm', exec: ['exec', '--no', '--'], settings: () => ({ '.npmrc': 'allow-git=root\n' }) },
   pnpm: {
     command: 'pnpm',
     from: 'pnpm@10.34.10',

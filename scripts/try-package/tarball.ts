@@ -10,14 +10,7 @@ export async function pack(trial: Trial): Promise<string> {
   await mkdir(folder)
   const to = dirname(unpacked)
   const printed = await runCommand('npm', ['pack', '--json', '--pack-destination', to], { cwd: repository })
-  // The build prints before npm does.
-  const [packed] = JSON.parse(printed.slice(printed.search(/^\[$/m))) as readonly {
-    readonly filename: string
-    readonly size: number
-    readonly unpackedSize: number
-    readonly files: readonly { readonly path: string }[]
-  }[]
-  if (packed === undefined) throw new Error('Expected npm pack to make a tarball, got none')
+  const packed = parsePackReport(printed)
   trial.tarball = join(to, packed.filename)
   // This unpacks into `package`, the folder name that npm uses in tarballs.
   await runCommand('tar', ['-xzf', trial.tarball], { cwd: to })
@@ -26,6 +19,20 @@ export async function pack(trial: Trial): Promise<string> {
   if (unexpected.length > 0) throw new Error(`The package holds what it should not: ${unexpected.join(', ')}`)
   const kilobytes = (bytes: number): string => `${Math.round(bytes / 1024)} KiB`
   return `${packed.filename}: ${paths.length} files, ${kilobytes(packed.size)}, ${kilobytes(packed.unpackedSize)} unpacked`
+}
+
+interface PackReport {
+  readonly filename: string
+  readonly size: number
+  readonly unpackedSize: number
+  readonly files: readonly { readonly path: string }[]
+}
+
+/** Reads what `npm pack --json` prints after the build's output: a list up to npm 11, and an object by name from npm 12. */
+export function parsePackReport(printed: string): PackReport {
+  const [report] = Object.values<PackReport>(JSON.parse(printed.slice(printed.search(/^[[{]$/m))))
+  if (report === undefined) throw new Error('Expected npm pack to make a tarball, got none')
+  return report
 }
 
 /** The files that the package may contain. Users have no need for sources, tests or source maps. */

@@ -148,7 +148,7 @@ it.each([
   ['git', 'win32-x64', asGitUrl],
 ])('an app that installs the package from %s on %s gets that engine', async (_, system, source) => {
   const { url, downloads } = await startEngineRegistry(ENGINE_SYSTEMS, VERSIONS)
-  const app = folderWith({ 'package.json': '{}' })
+  const app = folderWith({ 'package.json': '{}', '.npmrc': 'allow-git=root\n' })
   expect(await install(['install', source()], app, system, url)).toBe(`@dynoxide/${system}@${PINNED}`)
   expect(downloads).toEqual([`@dynoxide/${system}@${PINNED}`])
 })

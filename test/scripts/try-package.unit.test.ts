@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { chooseSteps } from '../../scripts/try-package/steps.js'
-import { findTraces, unexpectedFiles } from '../../scripts/try-package/tarball.js'
+import { findTraces, parsePackReport, unexpectedFiles } from '../../scripts/try-package/tarball.js'
 import { runSteps } from '../../scripts/try-package/trial.js'
 
 const trial = { folder: '/nowhere', unpacked: '/nowhere', repository: '/nowhere', tarball: '' }
@@ -76,11 +76,21 @@ it('chooseSteps adds the steps that a chosen step needs, even skipped ones, and 
   expect(() => chooseSteps([], ['gti'])).toThrow('There is no step called `gti`')
 })
 
+const REPORT = { filename: 'serverless-outbox.tgz' }
+
+it.each([
+  ['11', [REPORT]],
+  ['12', { 'serverless-outbox': REPORT }],
+])("reads npm %s's report of a tarball, after the build's output", (_, json) => {
+  expect(parsePackReport(`build/handlers/relay/index.mjs 505 KiB\n${JSON.stringify(json, null, 2)}`)).toEqual(
+    REPORT,
+  )
+})
+
 // This uses `exec`, because npm needs a shell on Windows.
 it('npm pack includes only the expected files', { timeout: 60_000 }, async () => {
   const { stdout } = await promisify(exec)('npm pack --dry-run --ignore-scripts --json')
-  const [packed]: readonly { readonly files: readonly { readonly path: string }[] }[] = JSON.parse(stdout)
-  const paths = packed?.files.map(({ path }) => path) ?? []
+  const paths = parsePackReport(stdout).files.map(({ path }) => path)
   expect(paths).toContain('README.md')
   expect(unexpectedFiles(paths)).toEqual([])
   expect(unexpectedFiles(['dist/lib/index.js.map', 'lib/index.ts'])).toEqual([
