@@ -43,6 +43,15 @@ it('runs one shard after a synth, and nothing else', () => {
   ])
 })
 
+it('ends with the slowest test files, the slowest first', () => {
+  const file = (name: string, endTime: number) => ({ name, startTime: 1_000, endTime, assertionResults: [] })
+  const testResults = [file('quick.test.ts', 3_000), file('slow.test.ts', 61_000)]
+  const results = JSON.stringify({ numPassedTests: 2, numFailedTests: 0, testResults })
+  expect(runCi(['test'], `echo '${results}' >"$TEST_RESULTS"`).stdout).toMatch(
+    /\n +60 s {2}slow.test.ts\n +2 s {2}quick.test.ts\n2 passed, 0 failed\n$/,
+  )
+})
+
 it('continues after a step has failed in the foreground or background, and then fails', () => {
   const { status, stdout, passed, failed } = runCi(
     [],
