@@ -1,5 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { basename, dirname, join, relative } from 'node:path'
 import { transformSync } from 'esbuild'
 
 /** Today's tree, or a release's. */
@@ -10,9 +10,11 @@ export interface Checkout {
 }
 
 /**
- * Whether today's suite has this integration test unchanged, or a later release has it with the same helpers. The test then
- * runs there, and a second run would only take time. It may have moved to another folder.
- * Tests of examples always run, because they try the release's own examples.
+ * Whether a release's test runs anyway, so that a second run would only take time. It may have moved to another folder.
+ *
+ * - An integration test gives way to the same test in today's suite, or in a later release with the same set-up.
+ * - A unit test, or a test of an example, only gives way to a later release, so that it still runs once against the build.
+ *   That release must have the same helpers and the same example.
  */
 export function runsElsewhere(
   path: string,
@@ -20,24 +22,68 @@ export function runsElsewhere(
   today: Checkout,
   later: readonly Checkout[],
 ): boolean {
-  if (!path.endsWith('.int.test.ts') || /^test\/(examples|recipes)\//.test(path)) return false
-  const isSameIn = (other: Checkout, read: (file: string) => string): boolean =>
+  const isSameIn = (other: Checkout, read: (root: string, test: string) => string): boolean =>
     other.tests.some(
-      (test) => basename(test) === basename(path) && read(join(other.root, test)) === read(join(root, path)),
+      (test) => basename(test) === basename(path) && read(other.root, test) === read(root, path),
     )
-  return isSameIn(today, readCode) || later.some((release) => isSameIn(release, readWithHelpers))
+  if (!path.endsWith('.int.test.ts') || exampleOf(path) !== undefined)
+    return later.some((release) => isSameIn(release, readWithImports))
+  return (
+    isSameIn(today, (from, test) => readCode(join(from, test))) ||
+    later.some((release) => isSameIn(release, (from, test) => readWithSetUp(join(from, test))))
+  )
 }
+
+/** The folder of the example that a test runs. */
+function exampleOf(test: string): string | undefined {
+  const [, name] = /^test\/(?:examples\/|(?=recipes\/|orders\/))([\w-]+)/.exec(test) ?? []
+  return name && join('examples', name)
+}
+
+const codeByText = new Map<string, string>()
 
 /** The code of a file, without its imports, comments and types. */
 function readCode(file: string): string {
-  const body = readFileSync(file, 'utf8').replaceAll(/^import [^']+'.+'\n/gm, '')
-  return transformSync(body, { loader: 'ts', minifyWhitespace: true }).code
+  const text = readFileSync(file, 'utf8').replaceAll(/^import [^']+'.+'\n/gm, '')
+  const code = codeByText.get(text) ?? transformSync(text, { loader: 'ts', minifyWhitespace: true }).code
+  codeByText.set(text, code)
+  return code
+}
+
+/** @param specifier which relative imports to follow, without their extension */
+function importedFiles(file: string, specifier: RegExp): string[] {
+  const imports = readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']+'(.+)\.js'$/gm)
+  return (
+    [...imports]
+      .filter(([, name = '']) => specifier.test(name))
+      .map(([, name]) => join(dirname(file), `${name}.ts`))
+      // A test can quote a function's code, whose imports start from another folder.
+      .filter(existsSync)
+  )
 }
 
 /** The code of a file, and of the helpers that it imports from its own folder or the one above. */
-function readWithHelpers(file: string): string {
-  const imports = readFileSync(file, 'utf8').matchAll(/^import (?!type )[^']+'(\.\/.+|\.\.\/[\w.-]+)\.js'$/gm)
-  // A test can quote a function's code, whose imports start from another folder.
-  const helpers = [...imports].map(([, name]) => join(dirname(file), `${name}.ts`)).filter(existsSync)
-  return [readCode(file), ...helpers.map(readWithHelpers)].join('\n')
+function readWithSetUp(file: string): string {
+  return [readCode(file), ...importedFiles(file, /^(\.\/.+|\.\.\/[\w.-]+)$/).map(readWithSetUp)].join('\n')
+}
+
+/** The code of a test, of its example, and of everything that they import from the tests and the examples. */
+function readWithImports(root: string, test: string): string {
+  // Tests bundle an example's files by their paths, so the imports don't show which of them they use.
+  const files = new Set([join(root, test), ...exampleFiles(root, test)])
+  // The loop also visits what it adds.
+  for (const file of files)
+    for (const imported of importedFiles(file, /^\./))
+      if (/^(test|examples)\b/.test(relative(root, imported))) files.add(imported)
+  return [...files].map(readCode).join('\n')
+}
+
+function exampleFiles(root: string, test: string): string[] {
+  const example = exampleOf(test)
+  if (example === undefined) return []
+  const names = readdirSync(join(root, example), { recursive: true, encoding: 'utf8' })
+  return names
+    .filter((name) => name.endsWith('.ts'))
+    .sort()
+    .map((name) => join(root, example, name))
 }

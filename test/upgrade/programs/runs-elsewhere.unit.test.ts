@@ -29,10 +29,29 @@ it('leaves a test to a later release only if its helpers are the same too', () =
   expect(runsElsewhere(FLAT, root, changed, [setUpCheckout(MOVED, { helper: 2 })])).toBe(false)
 })
 
-it.each(['test/examples/minimal.int.test.ts', 'test/consumer/hold.unit.test.ts'])(
-  'always runs %s',
-  (test) => {
-    const same = setUpCheckout(test)
-    expect(runsElsewhere(test, same.root, same, [same])).toBe(false)
-  },
-)
+it("leaves a unit test to a later release with the same helpers, but never to today's suite", () => {
+  const test = 'test/consumer/hold.unit.test.ts'
+  const same = setUpCheckout(test)
+  expect(runsElsewhere(test, same.root, same, [])).toBe(false)
+  expect(runsElsewhere(test, same.root, same, [setUpCheckout(test)])).toBe(true)
+  expect(runsElsewhere(test, same.root, same, [setUpCheckout(test, { helper: 2 })])).toBe(false)
+})
+
+it('leaves the test of a recipe to a later release only if the recipes and their imports are the same', () => {
+  const test = 'test/recipes/shop.int.test.ts'
+  const withExamples = ({ recipe = 1, imported = 1 }): Checkout => {
+    const checkout = setUpCheckout(test)
+    for (const [path, text] of [
+      ['examples/recipes/shop.ts', `import { m } from '../orders/m.js'\nexport const n = m + ${recipe}`],
+      ['examples/orders/m.ts', `export const m = ${imported}`],
+    ] as const) {
+      mkdirSync(join(checkout.root, dirname(path)), { recursive: true })
+      writeFileSync(join(checkout.root, path), text)
+    }
+    return checkout
+  }
+  const same = withExamples({})
+  const runsIn = (...later: Checkout[]) => runsElsewhere(test, same.root, same, later)
+  expect([runsIn(), runsIn(withExamples({}))]).toEqual([false, true])
+  expect(runsIn(withExamples({ recipe: 2 }), withExamples({ imported: 2 }))).toBe(false)
+})
