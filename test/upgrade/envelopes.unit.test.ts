@@ -57,7 +57,12 @@ async function outcomes(release: Release): Promise<Record<string, string>> {
         }
         const { handler, retries, deadLetters } = recordConsumer(
           defineConsumer('Audit', { events, effects: 'transaction', ...settings }),
-          { Placed: handle, Packed: handle, Paid: handle, ...(name.includes('*') && { '*': handle }) },
+          {
+            Placed: handle,
+            Packed: handle,
+            Paid: handle,
+            ...(name.includes('*') && { '*': handle }),
+          } as never,
         )
         await handler(sqsEvent([build({ ...eventBridgeEvent(event), id: ENVELOPE_ID }) as Envelope]))
         const unhandled = deadLetters.length > 0 ? 'dead' : retries.length > 0 ? 'retried' : 'skipped'
