@@ -56,6 +56,7 @@ export function listOtherCopies(
     { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },
     { place: 'logs', holds: 'IDs', expires: "after each log group's retention" },
     { place: "consumers' logs", holds: 'errors', expires: "after each log group's retention" },
+    { place: "hourly check's checkpoint", holds: 'IDs', expires: 'at its next run, or by TTL' },
     { place: 'positions in inboxes', holds: 'IDs', expires: 'never' },
     { place: 'records of replay, drop and skip', holds: 'IDs', expires: 'never' },
   ]

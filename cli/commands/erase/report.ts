@@ -7,6 +7,7 @@ import type { Context } from './erasure.js'
 import type { Gap } from './finding.js'
 import { type EraseDocument, toDocument } from './report-json.js'
 import { hasUndelivered, isComplete, isMistyped, type Result } from './result.js'
+import { splitList } from './similar-names.js'
 
 const DRY_RUN = 'Dry run: nothing was changed.'
 
@@ -180,7 +181,9 @@ function explainResult(document: EraseDocument): string | undefined {
 }
 
 function suggestNames(document: EraseDocument): string {
-  const meant = document.similar.map(aggregateWord).join(' or ')
+  const words = document.similar.map(aggregateWord)
+  const meant =
+    splitList(document).length > 0 ? `${words.join(' ')}, each as its own argument` : words.join(' or ')
   return `Found no events of ${shellWord(formatName(document))}, so nothing was erased. Did you mean ${meant}?`
 }
 

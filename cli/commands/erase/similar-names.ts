@@ -1,7 +1,7 @@
 // Finds the aggregate that a name without events may mean. The command never erases such an aggregate.
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { type AggregateName, isUuid, tidy, uuidArgument } from '../arguments.js'
+import { type AggregateName, aggregateArgument, isUuid, tidy, uuidArgument } from '../arguments.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { eventsInTable } from '../shared/events/find-events.js'
@@ -10,6 +10,10 @@ import type { Context } from './erasure.js'
 const CONCURRENT_QUERIES = 10
 /** What a stored ID may end with, although the ID that someone read or pasted does not. */
 const LOST_ENDINGS: readonly string[] = [' ', '\u00a0', '\r', '\n']
+/** The second splits only before the next `Type/`, so that an ID keeps its spaces. */
+const SEPARATORS: readonly RegExp[] = [/[\s,;]+/, /[\s,;]+(?=[^\s,;/]+\/)/]
+/** A longer type is the start of a list, and would cost two queries for each letter. */
+const MAX_CAMEL_CASE_LENGTH = 64
 
 export interface SeenNames {
   /** Aggregates that have events in a place, and may have a similar name. */
@@ -30,7 +34,7 @@ export async function findSimilarNames(
 
 /**
  * Collects names that differ only by spaces or quotes, the escapes that the commands print, the place of the slash,
- * or the case of the type or of a UUID.
+ * or the case of the type or of a UUID. If a name is really a list, such as `Order/7,Order/8`, its parts count too.
  */
 export class SimilarNames {
   readonly #given: ReadonlySet<string>
@@ -40,7 +44,7 @@ export class SimilarNames {
 
   constructor(...given: readonly AggregateName[]) {
     this.#given = new Set(given.map(exactKey))
-    this.#readings = given.flatMap(readingsOf)
+    this.#readings = given.flatMap((name) => [name, ...splitList(name)]).flatMap(readingsOf)
     this.#wanted = new Set(this.#readings.map(looseKey))
   }
 
@@ -81,6 +85,15 @@ export class SimilarNames {
       { concurrency: CONCURRENT_QUERIES },
     )
   }
+}
+
+/** The names in a list that was passed as one argument. Empty unless there are two, so `Customer/Jane Doe` is no list. */
+export function splitList({ aggregateType, aggregateId }: AggregateName): AggregateName[] {
+  const text = `${aggregateType.replaceAll('/', '%2F')}/${aggregateId}`
+  return SEPARATORS.flatMap((separator) => {
+    const names = text.split(separator).filter((part) => /^[^/#]+\/./s.test(part))
+    return names.length < 2 ? [] : names.map(aggregateArgument)
+  })
 }
 
 function readingsOf(given: AggregateName): AggregateName[] {
@@ -134,6 +147,7 @@ function plainCases(type: string): string[] {
 
 /** Also tries a capital at each place, as in `OrderLine` and `crm/Member`. */
 function camelCases(type: string): string[] {
+  if (type.length > MAX_CAMEL_CASE_LENGTH) return plainCases(type)
   const lower = type.toLowerCase()
   const inner = Array.from(lower, (_, at) => capital(lower, at))
   return [...plainCases(type), ...inner, ...inner.map((one) => capital(one, 0))]

@@ -2,6 +2,7 @@ import { QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { START } from '../../../../test/support/fake-clock.js'
+import { aggregateArgument } from '../../../commands/arguments.js'
 import { emptyFinding, notReached } from '../../../commands/erase/finding.js'
 import { createPrinter } from '../../../commands/erase/report.js'
 import { SimilarNames } from '../../../commands/erase/similar-names.js'
@@ -39,4 +40,43 @@ it.each([
   const printer = createPrinter({ clients: source.clients, outbox, options: { dryRun: true }, clock })
   const { lines, isFailed } = printer.dryRun([plan])
   expect([isFailed, lines.at(-1)?.includes('If not, you are done')]).toEqual([true, isDone])
+})
+
+it.each([
+  ['Customer/7,Customer/8', ['7', '8']],
+  ['Customer/7; Customer/8;', ['7', '8']],
+  ['Customer/7 Customer/8', ['7', '8']],
+  ['Customer/7\r\ncustomer/8', ['7', '8']],
+  ['Customer/7,Jane\nCustomer/8,Joe', ['7', '8']],
+  ['Customer/Jane Doe,Customer/8', ['8', 'Jane Doe']],
+  ['Customer/Jane Doe', []],
+  ['Customer/7 Doe', []],
+])('takes %j for a list of the customers %j', (text, ids) => {
+  const names = new SimilarNames(aggregateArgument(text))
+  for (const id of ['7', '8', '9', 'Jane Doe']) names.note(customer(id))
+  expect(names.found).toEqual(ids.map(customer))
+})
+
+it('finds the rows of a long list with a few dozen queries for each name', async () => {
+  const { source, outbox, table } = setUpDeadLetters([])
+  const pk = 'OUTBOX#Customer#19'
+  const row = { pk, sk: 'a', obStatus: 'PUBLISHED', obShard: 'A#us-east-1#00', obDue: newFence(START) }
+  table.on(QueryCommand).callsFake(({ ExpressionAttributeValues: values }) => ({
+    Items: values[':partition'] === pk ? [row] : [],
+  }))
+  const list = Array.from({ length: 20 }, (_, id) => `Customer/${id}`)
+  const names = new SimilarNames(aggregateArgument(list.join('\n')))
+  await names.searchTable(source.clients, outbox)
+  expect(names.found).toEqual([customer('19')])
+  expect(table.commandCalls(QueryCommand).length).toBeLessThan(60 * list.length)
+})
+
+it('says how to pass the names of a list', () => {
+  const { source, outbox, clock } = setUpDeadLetters([])
+  const aggregate = customer('7,Customer/8')
+  const plan = { aggregate, found: [], gaps: [], copies: [], similar: [customer('7'), customer('8')] }
+  const printer = createPrinter({ clients: source.clients, outbox, options: { dryRun: true }, clock })
+  expect(printer.dryRun([plan]).lines.at(-1)).toContain(
+    'Did you mean Customer/7 Customer/8, each as its own argument?',
+  )
 })
