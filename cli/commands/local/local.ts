@@ -57,6 +57,7 @@ async function runCloud(
   const json = options.json === true
   // Loaded only now, so that a ctrl-C during this slow import is handled too.
   const { LocalCloud } = await import('../../../local/cloud/index.js')
+  const { printAlarms } = await import('./alarm-lines.js')
   const cloud = await LocalCloud.start({
     assembly,
     ...(options.stack === undefined ? {} : { stacks: options.stack }),
@@ -68,11 +69,14 @@ async function runCloud(
   })
   let unregister = async (): Promise<void> => undefined
   let page: RunningConsole | undefined
+  const stopping = new AbortController()
+  let alarms: Promise<void> | undefined
   try {
     // Start the console before injecting faults, because they are not meant for its start-up requests.
     page = await consoleOf(cloud, options, terminal)
     for (const fault of options.fault) cloud.faults.inject(fault)
     unregister = await tryRegister(options.assembly, cloud, terminal)
+    if (!json) alarms = printAlarms(cloud, terminal.out, stopping.signal)
     let shown = overview(cloud, page?.url)
     if (json) report(cloud, shown, terminal)
     else for (const line of overviewLines(shown)) terminal.out(line)
@@ -84,6 +88,8 @@ async function runCloud(
     })
     if (!json) terminal.out('Stopping …')
   } finally {
+    stopping.abort()
+    await alarms
     await unregister()
     await page?.stop()
     await cloud.stop()

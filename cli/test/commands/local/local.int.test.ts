@@ -1,5 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
+import { CloudWatchClient, PutMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { enginesOf, isRunning } from '../../../../local/test/support/processes.js'
@@ -52,9 +53,31 @@ const GUARDED_API = {
   },
 }
 
+/** It fires after an error, and ends a few minutes later. */
+const ALARM = {
+  Type: 'AWS::CloudWatch::Alarm',
+  Properties: {
+    AlarmName: 'shop-failing',
+    Namespace: 'Shop',
+    MetricName: 'Errors',
+    Statistic: 'Sum',
+    Period: 60,
+    EvaluationPeriods: 1,
+    ComparisonOperator: 'GreaterThanThreshold',
+    Threshold: 0,
+    TreatMissingData: 'notBreaching',
+  },
+}
+
 async function writeShopAssembly(): Promise<string> {
   const template = {
-    Resources: { Table: TABLE, ...QUEUES, Alien: { Type: 'AWS::Alien::Thing' }, ...GUARDED_API },
+    Resources: {
+      Table: TABLE,
+      Alarm: ALARM,
+      ...QUEUES,
+      Alien: { Type: 'AWS::Alien::Thing' },
+      ...GUARDED_API,
+    },
     Outputs: {
       OrdersUrl: { Value: { Ref: 'Orders' } },
       Rate: { Value: { 'Fn::ImportValue': 'Rate' } },
@@ -67,7 +90,7 @@ async function writeShopAssembly(): Promise<string> {
 }
 
 describe('outbox local', () => {
-  it('prints its resources and events until Ctrl-C, and leaves no process behind', async () => {
+  it('prints its resources, events and alarms until Ctrl-C, and leaves no process behind', async () => {
     const assembly = await writeShopAssembly()
     const running = startCli('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b')
     await running.line('Running. Ctrl-C ends it.')
@@ -85,6 +108,25 @@ describe('outbox local', () => {
       new PutEventsCommand({ Entries: [{ Source: 'shop', DetailType: 'OrderPlaced', Detail: '{}' }] }),
     )
     expect(await running.line('OrderPlaced')).toBe('event    OrderPlaced from shop on default')
+
+    await new CloudWatchClient({ endpoint, region: 'us-east-1', credentials }).send(
+      new PutMetricDataCommand({ Namespace: 'Shop', MetricData: [{ MetricName: 'Errors', Value: 1 }] }),
+    )
+    const { origin } = new URL(/^Console: (.+)/m.exec(text)?.[1] ?? '')
+    const advance = (minutes: number): Promise<Response> =>
+      fetch(`${origin}/actions/advance`, {
+        method: 'POST',
+        headers: { origin, 'content-type': 'application/json' },
+        body: JSON.stringify({ minutes }),
+      })
+    await advance(1)
+    await running.line('shop-failing fires')
+    await advance(5)
+    await running.line('shop-failing has ended')
+    expect(running.lines.filter((line) => line.startsWith('alarm'))).toEqual([
+      'alarm    shop-failing fires',
+      'alarm    shop-failing has ended',
+    ])
 
     expect(await readRunningCloud(assembly)).toMatchObject({ endpoint, pid: running.pid })
 
