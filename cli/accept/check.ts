@@ -1,10 +1,13 @@
 import type { Clock } from '../../lib/util/clock.js'
+import type { CredentialProvider } from '../commands/shared/aws/credentials.js'
 
 /** Where AWS is, in the form that every SDK client takes. The environment supplies whatever is left out. */
 export interface ClientSettings {
   readonly region?: string
   readonly endpoint?: string
-  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
+  readonly credentials?:
+    | { readonly accessKeyId: string; readonly secretAccessKey: string }
+    | CredentialProvider
 }
 
 /**

@@ -17,6 +17,12 @@ export function stackArgument(text: string): string {
   return name
 }
 
+/** Rejects an empty value, so that an unset shell variable does not select the default account. */
+export function nonEmpty(text: string): string {
+  if (text.trim() === '') throw new InvalidArgumentError('It must not be empty.')
+  return text
+}
+
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
 
 export function isUuid(text: string): boolean {

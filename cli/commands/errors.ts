@@ -1,6 +1,7 @@
 import { errorName } from '../../lib/errors.js'
 import { EncodingError } from '../../lib/util/decode-text.js'
 import { localFolder, noCloud } from './running-cloud.js'
+import { shellWord } from './text.js'
 
 /** An error that the user can fix. Only its message is printed. */
 export class CliError extends Error {
@@ -77,12 +78,8 @@ export function errorLine(error: unknown, where: Where): string {
       `${message.includes('perform:') ? '' : callPrefix(error)}${collapseSpaces(message).replace(/\.?$/, '')}: ` +
       'add the permission to your role'
     )
-  if (EXPIRED.test(name) || (/expired/i.test(message) && /token|session/i.test(message)))
-    return 'Your credentials have expired: sign in again, for example with `aws sso login`'
-  if (UNKNOWN_KEY.test(name))
-    return `AWS rejected your credentials (${name}): check AWS_PROFILE and this machine's clock`
-  if (name === 'CredentialsProviderError' || /could not load credentials/i.test(message))
-    return 'No credentials were found: sign in, for example with `aws sso login`, or set AWS_PROFILE'
+  const problem = credentialsProblem(name, message)
+  if (problem !== undefined) return problem
   if (/Region is missing/.test(message)) return 'No Region is set: use --region, or set AWS_REGION'
   if (codeOf(error) === 'ERR_INVALID_URL')
     return 'An endpoint is not a URL: check that those in your AWS_ENDPOINT_URL variables and profile start with http:// or https://'
@@ -93,6 +90,27 @@ export function errorLine(error: unknown, where: Where): string {
   if (name === 'ResourceNotFoundException' || name === 'QueueDoesNotExist')
     return `${callPrefix(error)}${name}: ${collapseSpaces(message)}. Check --stack, --region and the flags that name a part of the outbox`
   return `${callPrefix(error)}${name}: ${collapseSpaces(message)}`
+}
+
+/** Undefined if the error is not about credentials. */
+function credentialsProblem(name: string, message: string): string | undefined {
+  // `--profile` sets this variable too.
+  const profile = process.env['AWS_PROFILE']
+  const login = ['aws sso login', ...(profile ? ['--profile', shellWord(profile)] : [])].join(' ')
+  const isProvider = name === 'CredentialsProviderError'
+  // The SDK's message quotes the program's command line and output, which may contain secrets.
+  if (isProvider && message.startsWith('Command failed'))
+    return 'The credential_process failed: run that program yourself to see why'
+  if (EXPIRED.test(name) || (/expired/i.test(message) && /token|session/i.test(message)))
+    return `Your credentials have expired: sign in again, for example with \`${login}\``
+  if (UNKNOWN_KEY.test(name))
+    return `AWS rejected your credentials (${name}): check ${profile ? `the profile ${shellWord(profile)}` : 'AWS_PROFILE'} and this machine's clock`
+  if (/could not load credentials/i.test(message))
+    return `No credentials were found: sign in, for example with \`${login}\`, or use --profile`
+  if (!isProvider) return undefined
+  return message.includes('multi-factor')
+    ? 'The role needs an MFA code, which this command cannot ask for: use temporary keys, or a credential_process that asks'
+    : collapseSpaces(message)
 }
 
 const UNTRUSTED = /SELF_SIGNED_CERT|UNABLE_TO_GET_ISSUER_CERT|UNABLE_TO_VERIFY_LEAF_SIGNATURE|CERT_UNTRUSTED/

@@ -4,6 +4,7 @@ import {
   countArgument,
   endpointArgument,
   isUuid,
+  nonEmpty,
   regionArgument,
   stackArgument,
   tidy,
@@ -29,6 +30,7 @@ export interface OperateOptions {
   readonly deadLetterQueue?: string
   readonly redriveQueue?: string
   readonly relayFailureQueue?: string
+  readonly profile?: string
   readonly region?: string
   readonly endpointUrl?: string
   /** The folder of a cloud assembly. `true` means cdk.out. */
@@ -49,15 +51,14 @@ export function withOperateOptions(command: Command): Command {
         .argParser(tidy),
     )
     .option('--outbox <name>', "the outbox's name, or part of it if the stack has several", tidy)
+    .option('--profile <name>', 'the AWS profile, which wins over AWS_PROFILE and access keys', nonEmpty)
     .option('--region <region>', 'the AWS Region (default: from your AWS configuration)', regionArgument)
     .option('--endpoint-url <url>', 'a custom endpoint for all AWS services', endpointArgument)
     .addOption(
       new Option(
         '--local [folder]',
         'use the running `outbox local` for this cloud assembly (default: cdk.out)',
-      )
-        .conflicts('region')
-        .conflicts('endpointUrl'),
+      ).conflicts(['profile', 'region', 'endpointUrl']),
     )
     .optionsGroup(PARTS)
     .option('--table <name>', 'the table (default: OUTBOX_TABLE_NAME)', tidy)

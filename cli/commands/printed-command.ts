@@ -12,6 +12,7 @@ type TargetOption = Exclude<keyof OperateOptions, 'json'>
 const TARGET_FLAGS: Readonly<Record<TargetOption, string>> = {
   stack: '--stack',
   outbox: '--outbox',
+  profile: '--profile',
   region: '--region',
   endpointUrl: '--endpoint-url',
   local: '--local',
@@ -78,6 +79,14 @@ export function outboxCommand(
 /** `outboxCommand` in backticks, for use in a sentence. */
 export function inlineCommand(words: string, target?: ConsumerOptions): string {
   return `\`${outboxCommand(words, target)}\``
+}
+
+/** A command of the AWS CLI, for the same profile. @param words what follows `aws` */
+export function awsCommand(
+  words: string,
+  { profile }: OperateOptions = runningTarget.getStore() ?? {},
+): string {
+  return ['aws', words, ...formatFlag(['--profile', profile])].join(' ')
 }
 
 /** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */

@@ -33,6 +33,9 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
     code = outcome
   }
   const program = await outboxProgram(output, ended, args)
+  // The SDK takes some settings, such as the endpoint, only from the profile that this variable names.
+  const { AWS_PROFILE: inherited } = process.env
+  program.hook('preAction', (_, command) => setProfileVariable(command.opts()['profile'] ?? inherited))
   try {
     await withLocalClock(args, output.error, () => program.parseAsync([...args], { from: 'user' }))
     return code
@@ -40,7 +43,14 @@ export async function run(args: readonly string[], output: Terminal): Promise<Ex
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT_CODE.done : EXIT_CODE.usage
     escapingTerminal(output).error(error instanceof Error ? error.message : String(error))
     return EXIT_CODE.failed
+  } finally {
+    setProfileVariable(inherited)
   }
+}
+
+function setProfileVariable(profile: string | undefined): void {
+  if (profile === undefined) delete process.env['AWS_PROFILE']
+  else process.env['AWS_PROFILE'] = profile
 }
 
 /**

@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
-import { Command, InvalidArgumentError, Option } from 'commander'
+import { Command, Option } from 'commander'
 import { packageManifest } from '../../../lib/util/package-manifest.js'
-import { regionArgument } from '../arguments.js'
+import { nonEmpty, regionArgument } from '../arguments.js'
 import { CliError } from '../errors.js'
 import { interruptible } from '../interrupt.js'
 import type { ExitCode, Terminal } from '../terminal.js'
@@ -56,12 +56,6 @@ export function assertInstalled(
   const packages = missing.map((name) => `"${name}@${peers.get(name)}"`).join(' ')
   const licence = packages.includes('@cloud-copilot') ? ' (those of @cloud-copilot are under the AGPL)' : ''
   throw new CliError(`This command needs more packages${licence}. Run: npm install --save-dev ${packages}`)
-}
-
-/** Rejects an empty value, so that an unset shell variable does not select the default account. */
-function nonEmpty(text: string): string {
-  if (text.trim() === '') throw new InvalidArgumentError('It must not be empty.')
-  return text
 }
 
 /**

@@ -23,8 +23,8 @@ import pMap from 'p-map'
 import { errorName } from '../../../lib/errors.js'
 import { type SynthesisedSuite, stackNames } from '../../accept/app.js'
 import { CliError } from '../errors.js'
+import { awsCommand } from '../printed-command.js'
 import { withCallNames } from '../shared/aws/clients.js'
-import { shellWord } from '../text.js'
 import { describeError, type Target } from './target.js'
 
 /** Milliseconds before each further attempt to delete. A rollback may have to finish first. */
@@ -101,14 +101,13 @@ export class Deployment {
   deleteCommands(): string[] {
     const { region, profile, localClock } = this.#target
     if (localClock !== undefined) return []
-    const where = `--region ${region}${profile === undefined ? '' : ` --profile ${shellWord(profile)}`}`
     return [
       ...[...this.#stacks].flatMap((name) => [
         `cloudformation delete-stack --stack-name ${name}`,
         `cloudformation wait stack-delete-complete --stack-name ${name}`,
       ]),
       ...[...this.#buckets].map((bucket) => `s3 rb s3://${bucket} --force`),
-    ].map((command) => `aws ${command} ${where}`)
+    ].map((command) => awsCommand(`${command} --region ${region}`, { profile }))
   }
 
   async #deleteOnce(tool: 'cdk' | 'sdk'): Promise<string[]> {

@@ -8,6 +8,7 @@ import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
 import { CliError, errorLine } from '../errors.js'
 import { assertEndpointVariable, withCallNames } from '../shared/aws/clients.js'
 import { type ConnectionSettings, connectionSettings } from '../shared/aws/connection.js'
+import { resolveCredentials } from '../shared/aws/credentials.js'
 import type { AcceptOptions } from './options.js'
 
 /** Where a run takes place: an AWS account or a local cloud. */
@@ -51,7 +52,9 @@ export async function awsTarget(
   // When both AWS_PROFILE and access keys are set, the SDK uses the profile and the CDK uses the keys. We pass the
   // profile to both explicitly, so that they agree.
   const profile = options.profile ?? (process.env['AWS_PROFILE'] || undefined)
-  const given = { ...patience(timeout), profile, region: options.region }
+  const connection = { ...patience(timeout), region: options.region }
+  const credentials = await resolveCredentials({ ...connection, maxAttempts: 3, profile: options.profile })
+  const given = { ...connection, profile, credentials }
   const sts = withCallNames(new STSClient({ ...given, maxAttempts: 3 }))
   let endpoint: string | undefined
   const resolve = sts.config.endpointProvider

@@ -2,6 +2,7 @@ import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import type { Clock } from '../../../lib/util/clock.js'
 import { CliError, deniedAction } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
+import { awsCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { OnlyConsumers } from '../shared/aws/find-outbox.js'
 import { REPLACE_MAPPING } from '../shared/aws/mappings.js'
@@ -138,7 +139,7 @@ async function assertUnblocked({ lambda }: AwsClients, { name, functionName }: S
   if (limit.ReservedConcurrentExecutions === 0)
     throw new CliError(
       `the ${name} cannot run, because its reserved concurrency is 0: raise that, or remove it with ` +
-        `\`aws lambda delete-function-concurrency --function-name ${functionName}\``,
+        `\`${awsCommand(`lambda delete-function-concurrency --function-name ${functionName}`)}\``,
     )
 }
 

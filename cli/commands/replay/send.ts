@@ -22,6 +22,7 @@ import { ReplayRun } from '../../replay/replay-run.js'
 import type { ReplaySource } from '../../replay/source.js'
 import { busTarget, customBusTarget, queueTarget, type ReplayTarget } from '../../replay/targets.js'
 import type { Feedback } from '../operation.js'
+import { awsCommand } from '../printed-command.js'
 import { malformedLine } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
@@ -186,5 +187,5 @@ function stateOf({ state }: EventBridgeReplayState): ReplayState {
 function eventBridgeReason(name: string, { state, reason }: EventBridgeReplayState): string {
   return stateOf({ state, reason }) === 'failed'
     ? `EventBridge ended ${name} as ${state}: ${reason}`
-    : `EventBridge continues ${name} by itself. To stop it, run \`aws events cancel-replay --replay-name ${name}\``
+    : `EventBridge continues ${name} by itself. To stop it, run \`${awsCommand(`events cancel-replay --replay-name ${name}`)}\``
 }

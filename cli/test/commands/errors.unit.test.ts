@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { CliError, errorLine } from '../../commands/errors.js'
 
 function failure(name: string, message: string, code?: string): Error {
@@ -36,8 +36,9 @@ describe('errorLine', () => {
     [
       'missing credentials',
       failure('CredentialsProviderError', 'Could not load credentials from any providers'),
-      'No credentials were found: sign in, for example with `aws sso login`, or set AWS_PROFILE',
+      'No credentials were found: sign in, for example with `aws sso login`, or use --profile',
     ],
+    ['a broken profile', failure('CredentialsProviderError', 'Detected a cycle'), 'Detected a cycle'],
     ['a missing Region', new Error('Region is missing'), 'No Region is set: use --region, or set AWS_REGION'],
     [
       'a refused connection',
@@ -79,4 +80,13 @@ describe('errorLine', () => {
 it("names a consumer's stack that is missing, not the outbox's", () => {
   const error = Object.assign(new Error('Stack with id Post does not exist'), { name: 'ValidationError' })
   expect(errorLine(error, { stack: 'Shop' })).toContain('There is no stack Post here: check its name')
+})
+
+it.each([
+  ['ExpiredTokenException', 'It is expired', "`aws sso login --profile 'r&d'`"],
+  ['InvalidClientTokenId', 'It is invalid', "check the profile 'r&d' and"],
+])('names the profile for %s', (name, message, line) => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  vi.stubEnv('AWS_PROFILE', 'r&d')
+  expect(errorLine(failure(name, message), {})).toContain(line)
 })

@@ -19,6 +19,8 @@ describe('the command line', () => {
       2,
       "option '--local [folder]' cannot be used with option '--region <region>'",
     ],
+    [['status', '--local', '--profile', 'x'], 2, "cannot be used with option '--profile <name>'"],
+    [['status', '--profile', ''], 2, 'It must not be empty.'],
     [['list', '--status', 'x'], 2, 'Allowed choices are pending, retrying, scheduled, dead, published.'],
     [['list', '--aggregate', 'Order'], 2, 'Expected <Type>/<id>, such as Order/42.'],
     [['list', '--limit', '0'], 2, 'Expected a whole number from 1 to 10000.'],

@@ -14,6 +14,7 @@ import type { OperateOptions } from '../../options.js'
 import { localFolder, noCloud, readRunningCloud } from '../../running-cloud.js'
 import { shellWord } from '../../text.js'
 import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
+import { type CredentialProvider, resolveCredentials } from './credentials.js'
 import type { CustomBusApi } from './custom-bus.js'
 import { withPatientReads } from './patient-reads.js'
 import { withQueueLookup } from './queue-lookup.js'
@@ -22,7 +23,7 @@ import { withQueueLookup } from './queue-lookup.js'
 const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
 
 /**
- * Settings for a local cloud, which is the only case in which we pass credentials. They override the user's profile,
+ * Settings for a local cloud, which is the only case in which we pass access keys. They override the user's profile,
  * because the defaults mode `auto` would call the instance metadata service, and the SDK refuses FIPS or dual stack
  * with a custom endpoint.
  */
@@ -38,7 +39,7 @@ interface ClientSettings {
   readonly region?: string
   readonly endpoint?: string
   readonly useQueueUrlAsEndpoint?: false
-  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
+  readonly credentials?: AwsPlace['credentials']
 }
 
 export interface AwsClients {
@@ -67,7 +68,8 @@ export function awsClients(
   const settings: ClientSettings = {
     ...(region === undefined ? {} : { region }),
     ...(endpointUrl === undefined ? {} : { endpoint: endpointUrl }),
-    ...(credentials === undefined ? {} : { credentials, ...LOCAL_SETTINGS }),
+    credentials,
+    ...(typeof credentials === 'object' ? LOCAL_SETTINGS : {}),
     // The SDK prefers the host in a queue's URL to an endpoint from a variable or the profile.
     ...(hasSqsEndpoint ? { useQueueUrlAsEndpoint: false } : {}),
     ...connectionSettings(limits),
@@ -160,14 +162,25 @@ interface AwsPlace {
   readonly endpointUrl?: string
   /** Whether a variable or the profile sets an endpoint for SQS. */
   readonly hasSqsEndpoint?: boolean
-  readonly credentials?: { readonly accessKeyId: string; readonly secretAccessKey: string }
+  /** A local cloud's access keys, or the provider of the user's credentials. */
+  readonly credentials?:
+    | { readonly accessKeyId: string; readonly secretAccessKey: string }
+    | CredentialProvider
 }
 
-/** @throws CliError when no local cloud is running for the `--local` folder, or the endpoint is malformed */
-export async function awsPlace({ local, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
-  if (local === undefined && !endpointUrl) assertEndpointVariable()
-  if (local === undefined)
-    return { region, endpointUrl: endpointUrl || undefined, hasSqsEndpoint: await isSqsEndpointConfigured() }
+/** @throws CliError when no local cloud is running for the `--local` folder, the endpoint is malformed, or the profile fails */
+export async function awsPlace({ local, profile, region, endpointUrl }: OperateOptions): Promise<AwsPlace> {
+  if (local === undefined) {
+    const endpoint = endpointUrl || undefined
+    if (endpoint === undefined) assertEndpointVariable()
+    const credentials = await resolveCredentials({
+      profile,
+      region,
+      endpoint,
+      ...connectionSettings(TIME_LIMITS),
+    })
+    return { region, endpointUrl: endpoint, credentials, hasSqsEndpoint: await isSqsEndpointConfigured() }
+  }
   const folder = localFolder(local)
   const running = await readRunningCloud(folder)
   if (running === undefined) throw new CliError(noCloud(folder))
