@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
 import type { ConsumerOptions } from '../../commands/options.js'
-import { eventIdWords, outboxCommand, withCommandTarget } from '../../commands/printed-command.js'
+import { awsCommand, eventIdWords, outboxCommand, withCommandTarget } from '../../commands/printed-command.js'
 import { outboxProgram } from '../../commands/run.js'
 
 const MAIL: ConsumerOptions = { local: true, consumer: 'Mail', consumerStack: 'Team', toQueue: 'mails' }
@@ -22,6 +22,7 @@ async function parse(line: string): Promise<{ args?: string[] } & ConsumerOption
 it.each<[string, ConsumerOptions, string]>([
   ['doctor', { local: true, outbox: "it's" }, "doctor --outbox 'it'\\''s' --local"],
   ['doctor', { table: 't', sortKey: '' }, "doctor --table t --sort-key ''"],
+  ['doctor', { stack: 'Shop', profile: 'r&d' }, "doctor --stack Shop --profile 'r&d'"],
   ['doctor', { local: '-out' }, 'doctor --local=-out'],
   ['doctor', { endpointUrl: 'http://me:se@cret@localhost:1' }, 'doctor --endpoint-url http://localhost:1'],
   ['resume --stack Inner', { stack: 'Shop', region: 'local' }, 'resume --stack Inner --region local'],
@@ -31,6 +32,11 @@ it.each<[string, ConsumerOptions, string]>([
   ['doctor', MAIL, 'doctor --consumer-stack Team --local'],
 ])('prints %s for %j', (words, target, printed) => {
   expect(outboxCommand(words, target)).toBe(`outbox ${printed}`)
+})
+
+it('a command of the AWS CLI repeats the profile', () => {
+  const printed = withCommandTarget({ stack: 'Shop', profile: 'r&d' }, () => awsCommand('sso login'))
+  expect(printed).toBe("aws sso login --profile 'r&d'")
 })
 
 it.each(['e1', '--all'])('the ID %s stays an argument beside --local', async (id) => {
@@ -67,11 +73,11 @@ it.each(['commands', 'replay'])('no message in cli/%s writes a command by hand',
   const names = commands
     .map((command) => command.name())
     .filter((one) => !['accept', 'contracts', 'local'].includes(one))
-  const handWritten = new RegExp(`\\boutbox (${names.join('|')})\\b|\`outbox \\$`)
+  const handWritten = new RegExp(`\\boutbox (${names.join('|')})\\b|\`outbox \\$|\`aws [a-z]`)
   const folder = fileURLToPath(new URL(`../../${name}`, import.meta.url))
   // Help texts and usage errors come before an outbox is chosen.
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
-    (file) => file.endsWith('.ts') && !/(command|options)\.ts$/.test(file),
+    (file) => file.endsWith('.ts') && !/(command|help|options)\.ts$/.test(file),
   )
   const found = files.flatMap((file) =>
     readFileSync(join(folder, file), 'utf8')

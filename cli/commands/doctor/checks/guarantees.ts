@@ -3,6 +3,7 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { awsCommand } from '../../printed-command.js'
 import { hasStalledAlarm, type Notice } from '../../shared/aws/alarms.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import type { Consumer } from '../../shared/deployment/consumer.js'
@@ -139,7 +140,9 @@ function notifying(notices: readonly Notice[] | undefined, addTopic: string): Pa
         ? 'alarms notify nobody'
         : `nobody is notified by ${silent.length} of ${notices.length} alarms`,
       fix:
-        muted.length > 0 ? `aws cloudwatch enable-alarm-actions --alarm-names ${muted.join(' ')}` : addAction,
+        muted.length > 0
+          ? awsCommand(`cloudwatch enable-alarm-actions --alarm-names ${muted.join(' ')}`)
+          : addAction,
     }
   }
   if (notices.some(({ isConditional }) => isConditional))

@@ -1,5 +1,6 @@
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { parseJson } from '../../../../lib/util/json.js'
+import { awsCommand } from '../../printed-command.js'
 import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import { type Check, ok, problem } from '../check.js'
 import { isSweeperPaused } from './pause.js'
@@ -22,7 +23,7 @@ export const relayMapping: Check = {
     if (State === 'Disabled' || State === 'Disabling')
       return problem(
         `It is ${State}: events wait for the sweeper`,
-        `aws lambda update-event-source-mapping --uuid ${UUID} --enabled`,
+        awsCommand(`lambda update-event-source-mapping --uuid ${UUID} --enabled`),
       )
     return LastProcessingResult.startsWith('PROBLEM')
       ? problem(`It is ${State}, its last result: ${LastProcessingResult}`, "see the relay's log")

@@ -1,7 +1,7 @@
 // Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
 
 import { isDenied } from '../../errors.js'
-import { inlineCommand } from '../../printed-command.js'
+import { awsCommand, inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { queueDepth, queueUrl } from '../../shared/aws/queues.js'
@@ -50,7 +50,7 @@ export function notRunning({ arn, name, state }: Subscriber, isOurs: boolean): A
       ? [`${name} was revoked, so it gets no events`, "ask the bus's owner for access, then create it again"]
       : [
           `${name} is paused, and loses events that outlive the bus's retention`,
-          `\`aws eventsv2 update-subscriber --subscriber-arn ${arn} --state RUNNING\``,
+          `\`${awsCommand(`eventsv2 update-subscriber --subscriber-arn ${arn} --state RUNNING`)}\``,
         ]
   return isOurs ? problem(what, fix) : unknown(`${what}. It might not consume this outbox`, fix)
 }
