@@ -6,6 +6,7 @@ import { contractsCommand } from './contracts/command.js'
 import { doctorCommand } from './doctor/command.js'
 import { dropCommand } from './drop/command.js'
 import { eraseCommand } from './erase/command.js'
+import { addCommandsByTask } from './help.js'
 import { historyCommand } from './history/command.js'
 import { listCommand } from './list/command.js'
 import { localCommand } from './local/command.js'
@@ -95,7 +96,7 @@ export async function outboxProgram(
     // It shows the logs of the user's own functions, which may have colours.
     await localCommand(escapingTerminal(output, { keepColours: true }), ended, args),
   ]
-  for (const command of commands) program.addCommand(command.copyInheritedSettings(program))
+  addCommandsByTask(program, commands)
   refuseRepeatedFlags(program)
   return program
 }

@@ -4,7 +4,7 @@ import { runCli } from '../../../test/support/cli/run-cli.js'
 /** Lists every flag in `--help` that takes a value, together with its command. */
 async function flagsOf(path: readonly string[]): Promise<{ args: string[]; isRepeatable: boolean }[]> {
   const { out } = await runCli([...path, '--help'])
-  const [options = '', commands = ''] = out.split(/^Commands:$/m)
+  const [options = '', commands = ''] = out.split(/^(?:Commands|Develop and test|Examples):$/m)
   const flags = options.split(/^ {2}(?=-)/m).flatMap((entry) => {
     const [, flag] = /^(?:-\w, )?(--[\w-]+) [<[]/.exec(entry) ?? []
     return flag === undefined
