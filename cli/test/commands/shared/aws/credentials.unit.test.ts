@@ -14,6 +14,9 @@ import { awsClients, awsPlace } from '../../../../commands/shared/aws/clients.js
 const DOCTOR = ['doctor', '--table', 'orders', '--bus', 'shop']
 const HOUR = 3_600_000
 
+const STS_RESPONSE = `<Response><GetCallerIdentityResult/><AssumeRoleResult><Credentials>
+<AccessKeyId>ROLE</AccessKeyId><SecretAccessKey>s</SecretAccessKey></Credentials></AssumeRoleResult></Response>`
+
 /** Counts its runs in a file. Its first credentials last an hour, and its second ones two. */
 const HELPER = `
 const { appendFileSync, readFileSync } = require('node:fs')
@@ -43,7 +46,7 @@ async function setUp() {
     // The question about a local cloud's clock is not signed.
     if (key !== undefined) callers.add(`${key} in ${region}`)
     if (headers['x-amz-target'] !== undefined) response.writeHead(400).end('{"__type":"Odd"}')
-    else response.end('<Response><GetCallerIdentityResult/></Response>')
+    else response.end(STS_RESPONSE)
   })
   const role = {
     AccessKeyId: 'MACHINE',
@@ -63,6 +66,7 @@ async function setUp() {
     'profile vault': `${helper}\nregion = us-east-1`,
     'profile locked': `${helper} --password=hunter2`,
     'profile mfa': 'role_arn = arn:aws:iam::1:role/r\nsource_profile = live\nmfa_serial = phone',
+    'profile role': 'role_arn = arn:aws:iam::1:role/r\nsource_profile = vault\nregion = eu-west-1',
     'profile bare': 'region = eu-west-1',
   }
   const config = Object.entries(profiles).map(([name, lines]) => `[${name}]\n${lines}\n`)
@@ -93,6 +97,12 @@ it.each([
   vi.stubEnv('AWS_PROFILE', variable)
   await runCli([...DOCTOR, ...flags])
   expect([await countRuns(), ...callers]).toEqual([1, 'HELPER1 in us-east-1'])
+})
+
+it("assumes a profile's role with the credentials of its source profile", async () => {
+  const { callers, countRuns } = await setUp()
+  await runCli([...DOCTOR, '--profile', 'role'])
+  expect([await countRuns(), ...callers]).toEqual([1, 'HELPER1 in eu-west-1', 'ROLE in eu-west-1'])
 })
 
 it("a credential_process runs once for all of `accept`'s clients", async () => {
