@@ -57,7 +57,6 @@ async function runCloud(
   const json = options.json === true
   // Loaded only now, so that a ctrl-C during this slow import is handled too.
   const { LocalCloud } = await import('../../../local/cloud/index.js')
-  const { printAlarms } = await import('./alarm-lines.js')
   const cloud = await LocalCloud.start({
     assembly,
     ...(options.stack === undefined ? {} : { stacks: options.stack }),
@@ -74,6 +73,7 @@ async function runCloud(
   try {
     // Start the console before injecting faults, because they are not meant for its start-up requests.
     page = await consoleOf(cloud, options, terminal)
+    const { printAlarms } = await import('./alarm-lines.js')
     for (const fault of options.fault) cloud.faults.inject(fault)
     unregister = await tryRegister(options.assembly, cloud, terminal)
     if (!json) alarms = printAlarms(cloud, terminal.out, stopping.signal)
