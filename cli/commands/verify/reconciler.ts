@@ -29,11 +29,19 @@ interface ObservedConsumer extends CheckedConsumer {
 
 export type ReconciledConsumer = ObservedConsumer & ReconcileResult
 
+/** Only the text report names the sources. */
+export interface UnwantedEvents extends UnwantedType {
+  readonly sources: ReadonlySet<string>
+}
+
+/** By source and type, when the newest such event was published. */
+export type TypesBySource = ReadonlyMap<string, ReadonlyMap<string, number>>
+
 /** Passes each event to the reconciler of every consumer that subscribes to it. If one consumer fails, the others go on. */
 export class Reconciler {
   events = 0
-  readonly unwanted: Map<string, UnwantedType> = new Map()
-  readonly typesBySource: Map<string, Set<string>> = new Map()
+  readonly unwanted: Map<string, UnwantedEvents> = new Map()
+  readonly typesBySource: Map<string, Map<string, number>> = new Map()
   readonly failed: UncheckedConsumer[] = []
   readonly #context: VerifyContext
   readonly #reconcilers: Map<ObservedConsumer, ConsumerReconciler> = new Map()
@@ -68,8 +76,9 @@ export class Reconciler {
     for (const row of page) {
       const content = { source: row.source, type: row.eventType, detail: row.detail }
       const event = toCheckedEvent(row)
-      const types = this.typesBySource.get(row.source) ?? new Set()
-      this.typesBySource.set(row.source, types.add(row.eventType))
+      const types = this.typesBySource.get(row.source) ?? new Map<string, number>()
+      const newest = Math.max(types.get(row.eventType) ?? 0, row.publishedAt)
+      this.typesBySource.set(row.source, types.set(row.eventType, newest))
       let hasHandler = false
       for (const [{ subscription }, events] of subscribed) {
         const expectation = expectedDelivery(subscription, content, event.publishedAt)
@@ -78,7 +87,7 @@ export class Reconciler {
         // A `'*'` handler takes any type, so it would hide one that was renamed.
         hasHandler ||= expectation.kind !== 'no-handler' && !subscription.periods[0]?.handles?.('*')
       }
-      if (!hasHandler) this.#countUnwanted(content.type, content.detail)
+      if (!hasHandler) this.#countUnwanted(row)
     }
     await this.#forEachConsumer((reconciler, checked) => reconciler.addEvents(subscribed.get(checked) ?? []))
     this.events += page.length
@@ -111,10 +120,11 @@ export class Reconciler {
     return (await Promise.all(results)).flat()
   }
 
-  #countUnwanted(type: string, detail: unknown): void {
+  #countUnwanted({ source, eventType: type, detail }: PublishedEvent): void {
     const schemaVersion = Number(metadataIn(detail)['schemaVersion']) || null
     const key = `${schemaVersion} ${type}`
-    this.unwanted.set(key, { type, schemaVersion, events: (this.unwanted.get(key)?.events ?? 0) + 1 })
+    const { events = 0, sources = [] } = this.unwanted.get(key) ?? {}
+    this.unwanted.set(key, { type, schemaVersion, events: events + 1, sources: new Set(sources).add(source) })
   }
 }
 

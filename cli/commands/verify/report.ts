@@ -1,6 +1,6 @@
 import type { Printer, Report } from '../operation.js'
 import { outboxCommand } from '../printed-command.js'
-import { plural, printable, shellWord, textTable } from '../text.js'
+import { listFirst, plural, printable, shellWord, textTable } from '../text.js'
 import { dropCommand } from './consumer-result.js'
 import type { ReconciledConsumer } from './reconciler.js'
 import type { ResendPlan, Resent } from './resend.js'
@@ -11,11 +11,14 @@ import type { Findings } from './verify.js'
 const MAX_LISTED = 50
 const MAX_EARLIER_LISTED = 5
 
-export function verifyReport({ verification, missed }: Pick<Findings, 'verification' | 'missed'>): Report {
+type Reported = Pick<Findings, 'verification' | 'missed' | 'unwanted'>
+
+export function verifyReport(findings: Reported): Report {
+  const { verification, missed } = findings
   const { missing, errors } = verification
   return {
     json: verification,
-    lines: [...findingLines(verification, resendLines(verification)), conclusion(verification)],
+    lines: [...findingLines(findings, resendLines(verification)), conclusion(verification)],
     hints: section(
       'If you have dealt with an event by hand, drop it before you resend. For example:',
       missed.flatMap(dropLines),
@@ -26,10 +29,10 @@ export function verifyReport({ verification, missed }: Pick<Findings, 'verificat
 }
 
 export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
-  intro: ({ verification, missed, warnings }) =>
-    missed.length === 0
+  intro: (plan) =>
+    plan.missed.length === 0
       ? []
-      : [...findingLines(verification), ...missed.flatMap(planLines), ...warnings, RECORDS_ONLY],
+      : [...findingLines(plan), ...plan.missed.flatMap(planLines), ...plan.warnings, RECORDS_ONLY],
   dryRun: (findings) => {
     const report = verifyReport(findings)
     const lines = findings.missed.length === 0 ? report.lines : ['Nothing was sent.']
@@ -64,12 +67,12 @@ function resendLines({ since, until, consumers }: Verification): string[] {
 }
 
 /** The loss and its repair come first. Each section ends with an empty line. */
-function findingLines(verification: Verification, repair: readonly string[] = []): string[] {
-  const { since, until, events, stacks, consumers, foreignConsumers = [], unwanted, gaps } = verification
+function findingLines({ verification, unwanted }: Reported, repair: readonly string[] = []): string[] {
+  const { since, until, events, stacks, consumers, foreignConsumers = [], gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
-    ({ type, schemaVersion, events: count }) =>
-      `${type}${schemaVersion === null ? '' : `, schema version ${schemaVersion}`}: ${plural(count, 'event')}`,
+    ({ type, schemaVersion, events: count, sources }) =>
+      `${type}${schemaVersion === null ? '' : `, schema version ${schemaVersion}`}: ${plural(count, 'event')} from ${listFirst([...sources].sort())}`,
   )
   const sections = [
     [
@@ -88,7 +91,7 @@ function findingLines(verification: Verification, repair: readonly string[] = []
       consumers.flatMap(formerLines),
     ),
     section(
-      'No consumer names these types. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type or an outdated filter:',
+      'No consumer handles these events. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type, a wrong source or an outdated filter:',
       types,
     ),
     section(

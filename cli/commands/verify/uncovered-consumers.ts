@@ -2,17 +2,21 @@
 //
 // Most of them consume another service's events, which is no gap in this outbox's check. But a writer can give a row any
 // source, and the relay sends it. So if rows have a source that the construct does not list, the search for consumers
-// runs again as if it did. Each further consumer that wants such a row is a gap.
+// runs again as if it did. Each further consumer that wants such a row is a gap. So is such a row that no consumer wants,
+// although one handles its type: the writer's source is then probably wrong.
 
+import { parseSources } from '../../../lib/environment.js'
 import { inlineCommand } from '../printed-command.js'
+import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
-import { wantsNow } from '../shared/deployment/expected-delivery.js'
+import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
 import { listUnlistedSources, withRowSources } from '../shared/deployment/row-sources.js'
 import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { shellWord } from '../text.js'
+import { listFirst, shellWord } from '../text.js'
 import type { VerifyContext } from './options.js'
+import type { TypesBySource } from './reconciler.js'
 
 interface CheckedScope {
   /** The start of the range, in milliseconds since the epoch. */
@@ -20,7 +24,7 @@ interface CheckedScope {
   /** The consumers that were checked, or are reported as failed. */
   readonly covered: Pick<FoundSubscriptions, 'subscriptions' | 'unread'>
   /** What the rows in the range have. */
-  readonly typesBySource: ReadonlyMap<string, ReadonlySet<string>>
+  readonly typesBySource: TypesBySource
 }
 
 interface UnlistedConsumer {
@@ -29,15 +33,23 @@ interface UnlistedConsumer {
   readonly isInApp: boolean
 }
 
+interface Uncovered {
+  readonly foreign: string[]
+  readonly gaps: string[]
+  readonly uncheckedInApp: string[]
+  /** These gaps leave no consumer unchecked. */
+  readonly wrongSources: string[]
+}
+
 /** Finds nothing with `--consumer`. @throws the SDK's error */
 export async function findUncoveredConsumers(
   context: VerifyContext,
   deployment: Deployment,
   scope: CheckedScope,
-): Promise<{ readonly foreign: string[]; readonly gaps: string[]; readonly uncheckedInApp: string[] }> {
+): Promise<Uncovered> {
   const { options } = context
-  if (options.consumer !== undefined) return { foreign: [], gaps: [], uncheckedInApp: [] }
-  const unlisted = await findUnlistedGaps(context, deployment, scope)
+  if (options.consumer !== undefined) return { foreign: [], gaps: [], uncheckedInApp: [], wrongSources: [] }
+  const { unlisted, wrongSources } = await findUnlistedGaps(context, deployment, scope)
   const search = await findConsumers(deployment, { consumerStack: options.consumerStack })
   const { routes, unread } = await findForeignConsumers(deployment, search, options)
   const reported = [...scope.covered.subscriptions, ...scope.covered.unread, ...unlisted].map(
@@ -47,6 +59,7 @@ export async function findUncoveredConsumers(
     foreign: [...routes, ...unread].map(({ name }) => name).filter((name) => !reported.includes(name)),
     gaps: unlisted.map(({ gap }) => gap),
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
+    wrongSources,
   }
 }
 
@@ -54,12 +67,12 @@ async function findUnlistedGaps(
   { options, clock }: VerifyContext,
   deployment: Deployment,
   { since, covered, typesBySource }: CheckedScope,
-): Promise<UnlistedConsumer[]> {
+): Promise<{ readonly unlisted: UnlistedConsumer[]; readonly wrongSources: string[] }> {
   const unlisted = listUnlistedSources(
     deployment,
     [...typesBySource.keys()].map((source) => ({ source })),
   ).sort()
-  if (unlisted.length === 0) return []
+  if (unlisted.length === 0) return { unlisted: [], wrongSources: [] }
   const { subscriptions, unread, findUnreadInApp } = await readSubscriptions(
     withRowSources(deployment, unlisted),
     { now: clock.now(), since, reach: { stateAt: since }, consumerStack: options.consumerStack },
@@ -69,7 +82,7 @@ async function findUnlistedGaps(
     .flatMap((subscription) => {
       const { name, stack } = subscription
       const wanted = unlisted.filter((source) =>
-        [...(typesBySource.get(source) ?? [])].some(
+        [...(typesBySource.get(source)?.keys() ?? [])].some(
           (type) => wantsNow(subscription, { source, type }) !== 'no',
         ),
       )
@@ -82,7 +95,32 @@ async function findUnlistedGaps(
   const unreadable = unread
     .filter(({ name }) => !covered.unread.some((one) => one.name === name))
     .map(({ name }) => ({ name, isInApp: inApp.includes(name), gap: `${describeGap(name, unlisted)}.` }))
-  return [...readable, ...unreadable]
+  const listed = parseSources(deployment.outbox.environment)
+  const wrongSources = unlisted.flatMap((source) => {
+    const types = [...(typesBySource.get(source) ?? [])]
+      .filter(([type, at]) => !subscriptions.some((one) => hasWanted(one, { source, type }, at)))
+      .map(([type]) => type)
+      .filter((type) => covered.subscriptions.some((one) => handlesType(one, type, listed)))
+    return types.length === 0 ? [] : describeWrongSource(source, types.sort())
+  })
+  return { unlisted: [...readable, ...unreadable], wrongSources }
+}
+
+/** Whether the consumer has subscribed to such an event at any time since `at`. */
+function hasWanted(subscription: Subscription, event: MatchedEvent, at: number): boolean {
+  const patterns = periodsSince(subscription, at).flatMap(({ patterns }) => patterns)
+  return wantsNow(subscription, event) !== 'no' || matchPatterns(patterns, event) !== 'no'
+}
+
+/** A `'*'` handler does not count, because it says nothing about this type. */
+function handlesType(subscription: Subscription, type: string, sources: readonly string[]): boolean {
+  const handles = subscription.periods[0]?.handles
+  if (handles !== undefined && (handles('*') || !handles(type))) return false
+  return sources.some((source) => wantsNow(subscription, { source, type }) !== 'no')
+}
+
+function describeWrongSource(source: string, types: readonly string[]): string {
+  return `A consumer handles ${listFirst(types)}, but no checked consumer takes such events from the unlisted source ${source}. Correct the writer's source, or add that source to \`additionalSources\`. See docs/verify.md#several-sources.`
 }
 
 function describeGap(name: string, sources: readonly string[]): string {

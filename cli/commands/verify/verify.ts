@@ -23,7 +23,7 @@ import { CONCURRENT_BATCHES } from './consumer-reconciler.js'
 import { describeOtherReader, toConsumerResult, toFailedResult } from './consumer-result.js'
 import type { Continuation } from './continuation.js'
 import type { VerifyContext } from './options.js'
-import { type ReconciledConsumer, Reconciler } from './reconciler.js'
+import { type ReconciledConsumer, Reconciler, type UnwantedEvents } from './reconciler.js'
 import { findUncoveredConsumers } from './uncovered-consumers.js'
 import { findUnpublishedGaps } from './unpublished.js'
 import type { ConsumerResult, Verification } from './verification.js'
@@ -36,6 +36,8 @@ export interface Findings {
   readonly reconciled: readonly ReconciledConsumer[]
   /** Those that miss an event. */
   readonly missed: readonly ReconciledConsumer[]
+  /** `verification.unwanted`, with the sources. */
+  readonly unwanted: readonly UnwantedEvents[]
   /** The consumers and stacks of the outbox's app that were not fully checked. `unread-in-app.ts` says which are the app's. */
   readonly uncheckedInApp: readonly string[]
 }
@@ -83,9 +85,10 @@ async function reconcile(
 
   const failed = [...search.unchecked, ...reconciler.failed]
   const consumers = [...reconciled.map(toConsumerResult), ...failed.map(toFailedResult)]
-  const gaps = [...rows.gaps, ...unpublished, ...search.gaps, ...others.gaps]
+  const gaps = [...rows.gaps, ...unpublished, ...search.gaps, ...others.gaps, ...others.wrongSources]
   if (consumers.length === 0) gaps.push('Found no consumer.')
   const hasCheckedAll = options.consumer === undefined && failed.length + others.gaps.length === 0
+  const unwanted = hasCheckedAll ? [...reconciler.unwanted.values()] : []
   const uncheckedInApp = new Set([
     ...search.uncheckedInApp,
     ...others.uncheckedInApp,
@@ -102,7 +105,7 @@ async function reconcile(
       stacks: search.stacks,
       consumers,
       ...(others.foreign.length > 0 && { foreignConsumers: others.foreign }),
-      unwanted: hasCheckedAll ? [...reconciler.unwanted.values()] : [],
+      unwanted: unwanted.map(({ type, schemaVersion, events }) => ({ type, schemaVersion, events })),
       gaps,
       errors: [
         ...failed.map(({ name, error }) => `${name} was not checked: ${error}`),
@@ -111,6 +114,7 @@ async function reconcile(
     },
     reconciled,
     missed: reconciled.filter(({ missing }) => missing.length > 0),
+    unwanted,
     uncheckedInApp: [...uncheckedInApp].sort(),
   }
 }

@@ -60,10 +60,24 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     }
   }
 
-  it('is not complete while the consumer of an unlisted source is unchecked', async () => {
-    await publish(change('shop', 'first'), change('unheard', 'first'))
+  it('names an unlisted source that nobody takes, if a consumer handles the type', async () => {
+    const unhandled = orderEvent('Counted', 'internal').create({ aggregateId: 'other', data: {} })
+    await publish(change('shop', 'first'), unhandled)
     expect(await verify()).toMatchObject({ code: 0, complete: true, foreignConsumers: ['Tracking'] })
 
+    await publish(change('mistyped', 'first'))
+    const gap = /A consumer handles Changed, but .* the unlisted source mistyped/
+    expect(await verify()).toMatchObject({
+      code: 0,
+      complete: false,
+      gaps: [expect.stringMatching(gap)],
+      unwanted: expect.arrayContaining([{ type: 'Changed', schemaVersion: 1, events: 1 }]),
+    })
+    expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true, unchecked: [] })
+    expect(cloud.logLines(VERIFIER).join('\n')).toMatch(gap)
+  })
+
+  it('is not complete while the consumer of an unlisted source is unchecked', async () => {
     await publish(change('stock', 'unlisted'))
     const gaps = [
       expect.stringMatching(/^Stock was not checked.*Add stock to.*--consumer Stock --consumer-stack Team/),
@@ -141,19 +155,25 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
   })
 
   it('takes neither a swap of the default source nor a rollback for a rename', async () => {
-    await deploy({ source: 'billing', additionalSources: ['shop', 'stock'] })
+    await deploy({ source: 'billing', additionalSources: ['shop', 'stock', 'kiosk'] })
     await publishEach('swapped')
     await expectNoRename()
     const swapped = await verify()
     expect(swapped).toMatchObject({ code: 0, complete: true })
     expect(countsIn(swapped)).toEqual({ Ledger: { handled: 2 }, Stock: { handled: 1 } })
 
+    // Nobody takes this source. It is listed, so only the hint names it.
+    await publish(change('kiosk', 'unheard'))
+    expect((await cli(['verify'])).out).toMatch(
+      /wrong source.*Changed.*1 event from kiosk.*is accounted for/s,
+    )
+
     await deploy(BEFORE)
     await expectNoRename()
     expect(await verify()).toMatchObject({
       code: 0,
       missing: 0,
-      gaps: [expect.stringContaining('Stock was not checked')],
+      gaps: [expect.stringContaining('Stock was not checked'), expect.stringContaining('source kiosk')],
     })
   })
 }

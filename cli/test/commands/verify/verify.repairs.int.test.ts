@@ -101,7 +101,7 @@ describe('verify', () => {
   it('prints a whole resend command before its other findings, and then says how the alarm ends', async () => {
     await lose('Shipping', order('Placed', 'pasted', 1), order('Renamed', 'pasted', 2))
     const { out } = await cli(['verify'], ON_CALL)
-    expect(out).toMatch(/Shipping missed:.*outbox verify --resend.*No consumer names/s)
+    expect(out).toMatch(/Shipping missed:.*outbox verify --resend.*No consumer handles/s)
     const words = /outbox (verify --resend .*)/.exec(out)?.[1]?.split(' ') ?? []
     const resend = await runCli([...words, '--yes'])
     await cloud.clock.advance('2s')

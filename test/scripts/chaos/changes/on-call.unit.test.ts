@@ -41,7 +41,7 @@ function replaysFor(
     gaps: [],
     errors: [],
   }
-  return replaysAfter(verifyReport({ verification, missed: [] }).lines, 'Fifo', WINDOW)
+  return replaysAfter(verifyReport({ verification, missed: [], unwanted: [] }).lines, 'Fifo', WINDOW)
 }
 
 describe('after `verify --resend`, the operator', () => {
