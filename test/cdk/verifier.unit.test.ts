@@ -171,10 +171,52 @@ describe('the alarms', () => {
     (name) => {
       expect(alarms.get(name)?.['AlarmActions']).toEqual([{ Ref: expect.stringMatching(/^Topic/) }])
       expect(descriptionText(alarms.get(name)?.AlarmDescription ?? '')).toMatch(
-        /outbox verify --since 144h --stack Shop`.*aws logs tail.*aws lambda invoke.*OutboxVerifier/,
+        /aws lambda invoke.*OutboxVerifier/,
       )
     },
   )
+
+  it.each<[string, TransactionalOutboxProps, string]>([
+    ['events-missing', { verify: true }, '3d'],
+    ['events-missing', HOURLY, '3d'],
+    ['verify-failing', { verify: true }, '50h'],
+    ['verify-failing', HOURLY, '4h'],
+  ])('%s with %j names its log, and no `verify` with a range of its own', (name, props, since) => {
+    const alarm = alarmsOf(setUpOutboxStack(props).template()).get(name)
+    const text = descriptionText(alarm?.AlarmDescription ?? '')
+    expect(text).toMatch(new RegExp(`Run \`aws logs tail \\S+VerifierLogs\\S+ --since ${since}\``))
+    expect(text).not.toContain('outbox verify')
+    expect(text.includes('outbox replay')).toBe(name === 'events-missing' && props === HOURLY)
+  })
+
+  describe('events-missing with the longest names', () => {
+    /** The description as CloudFormation can make it, in a stack with two outboxes. */
+    function deployedDescription(logGroupName?: string): string {
+      const stack = new Stack(new App(), 'S'.repeat(128))
+      const outbox = new TransactionalOutbox(stack, 'Outbox', HOURLY)
+      new TransactionalOutbox(stack, 'Other')
+      if (logGroupName) override(outbox.node.findChild('VerifierLogs'), 'LogGroupName', logGroupName)
+      const [, alarm] =
+        [...alarmsOf(Template.fromStack(stack))].find(([key]) => key.endsWith('missing')) ?? []
+      return descriptionText(alarm?.AlarmDescription ?? '')
+        .replace(/\{"Ref":"(\w+Logs\w+)"\}/, logGroupName ?? `${stack.stackName}-$1-0123456789ab`)
+        .replace(/\{"Ref":"\w+"\}/, 'f'.repeat(64))
+    }
+
+    it('has the log, and the replay with its conditions', () => {
+      const text = deployedDescription()
+      expect(text).toMatch(
+        /logs tail.*with an inbox.*`inbox\.ttl`.*replay --to <consumer> --subscribed --since <time> --dry-run --stack S+ --outbox/,
+      )
+      expect(text.length).toBeLessThanOrEqual(1_024)
+    })
+
+    it('keeps the log if nothing else fits', () => {
+      const text = deployedDescription('l'.repeat(512))
+      expect(text).toMatch(/logs tail l+ --since 3d`\. docs\/operations\.md#events-missing$/)
+      expect(text.length).toBeLessThanOrEqual(1_024)
+    })
+  })
 
   it.each<[string, number[], number[]]>([
     ['every run succeeds after a switch from the nightly check', [1, 2, 3, 4, 5, 6, 7, 8], []],

@@ -12,13 +12,17 @@ export interface CommandTarget {
 export interface AlarmPlan {
   /** One sentence for the person on call. */
   readonly meaning: string
-  /** The `outbox` command to run first, without the flags that name the outbox. @default 'doctor' */
-  readonly command?: string
+  /**
+   * The `outbox` command to run first, without the flags that name the outbox. It must see all that the alarm sees, also
+   * days later. If no command does, set null, and the reader starts with the log.
+   * @default 'doctor'
+   */
+  readonly command?: string | null
   /** What to do after the fix, in full sentences. */
   readonly lastStep?: string | ((target: CommandTarget) => string)
   /** The function whose log explains the alarm. @default - a consumer's handler */
   readonly logOf?: IFunction
-  /** How far back to read that log. @default '1h' */
+  /** How far back to read that log. @default - the time that the alarm evaluates, in whole hours */
   readonly logSince?: string
   /** The `outcome` of the log lines that name the events. Only our own consumer writes them. */
   readonly outcome?: 'failed' | 'stuck'

@@ -3,11 +3,13 @@
 import { type CfnResource, Lazy, Stack, Token } from 'aws-cdk-lib'
 import { CfnPolicy } from 'aws-cdk-lib/aws-iam'
 import type { IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { CfnLogGroup } from 'aws-cdk-lib/aws-logs'
 import type { IConstruct } from 'constructs'
 import { functionOf } from '../function.js'
-import { finalProperty } from '../synth/final-values.js'
+import { finalProperty, member } from '../synth/final-values.js'
 import { once, oncePerStage } from '../synth/finished-app.js'
 import { resourcesIn } from '../synth/resource-type.js'
+import { HOUR } from '../synth/validation.js'
 import type { AlarmPlan, CommandTarget } from './alarm-plan.js'
 import { OutboxMetrics } from './metrics.js'
 
@@ -17,6 +19,11 @@ const RUNBOOK = 'docs/operations.md'
 /** https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html */
 const MAX_CHARACTERS = 1024
 const LONGEST_LOG_GROUP = 512
+/** The only tokens in a last step are the names of functions. */
+const TOKEN = /\$\{Token\[.+?\]\}/g
+const LONGEST_FUNCTION: string = 'x'.repeat(64)
+/** CloudFormation names a log group `<stack>-<logical ID>-<random>`. This is the most that it adds to the ID. */
+const GENERATED_CHARACTERS = 128 + 16
 
 /** The outbox or consumer that some alarms are about. */
 export interface AlarmOwner {
@@ -34,7 +41,7 @@ export function describeAlarm(
   anchor: string,
   plan: AlarmPlan,
 ): string {
-  const { meaning, command = 'doctor', logOf = owner.handler, logSince = '1h', outcome } = plan
+  const { meaning, command = 'doctor', logOf = owner.handler, outcome } = plan
   const fn = logOf && functionOf(logOf)
   const filter =
     outcome === undefined
@@ -45,16 +52,38 @@ export function describeAlarm(
       const target = findTarget(owner.outbox(), alarm())
       const step = typeof plan.lastStep === 'function' ? plan.lastStep(target) : plan.lastStep
       const lastStep = step === undefined ? '' : `${step} `
-      const text = (log: string): string =>
-        `${meaning} Run \`npx outbox ${command} ${target.flags}\`. ${log}${lastStep}${RUNBOOK}#${anchor}`
-      if (fn === undefined) return text('')
-      const withLog = (group: string): string =>
-        text(`Log: \`aws logs tail ${group} --since ${logSince}\`. ${filter}`)
+      const text = (steps: string): string => `${meaning} ${steps}${RUNBOOK}#${anchor}`
+      const run = `Run \`npx outbox ${command} ${target.flags}\`. `
+      if (fn === undefined) return text(run + lastStep)
+      const tail = (group: string): string =>
+        `\`aws logs tail ${group} --since ${plan.logSince ?? `${evaluatedHours(plan)}h`}\`. ${filter}`
+      const start = (group: string): string =>
+        command === null ? `Run ${tail(group)}` : `${run}Log: ${tail(group)}`
       const group = logGroupOf(fn, alarm())
-      const longest = Token.isUnresolved(group) ? 'x'.repeat(LONGEST_LOG_GROUP) : group
-      return withLog(longest).length <= MAX_CHARACTERS ? withLog(group) : text('')
+      const longest = start('x'.repeat(longestName(group, fn))) + lastStep.replaceAll(TOKEN, LONGEST_FUNCTION)
+      if (text(longest).length <= MAX_CHARACTERS) return text(start(group) + lastStep)
+      // The command to run first always stays.
+      return text(command === null ? start(group) : run + lastStep)
     },
   })
+}
+
+function evaluatedHours({ metric, periods = 1 }: AlarmPlan): number {
+  const { metricStat, mathExpression } = metric.toMetricConfig()
+  return Math.ceil((periods * (metricStat?.period.toSeconds() ?? mathExpression?.period ?? HOUR)) / HOUR)
+}
+
+/** The most characters that the name of the function's log group can have after the deployment. */
+function longestName(group: string, fn: LambdaFunction): number {
+  if (!Token.isUnresolved(group)) return group.length
+  const logicalId = member(finalProperty(fn, 'loggingConfig.logGroup'), 'Ref')
+  // `outboxFunction` creates this one.
+  const own = fn.node.scope?.node.tryFindChild(`${fn.node.id}Logs`)?.node.defaultChild
+  const isGenerated =
+    own instanceof CfnLogGroup &&
+    fn.stack.resolve(own.logicalId) === logicalId &&
+    finalProperty(own, 'logGroupName') === undefined
+  return isGenerated ? String(logicalId).length + GENERATED_CHARACTERS : LONGEST_LOG_GROUP
 }
 
 /** Plain text only, because a reference to the outbox's stack could need an export. The commands search nested stacks. */

@@ -70,7 +70,7 @@ export class OutboxMonitoring extends Construct {
       ...outboxAlarms(outbox, settings, periods, heartbeat),
       ...(archiveBucket && { archiveDelay: archiveDelayAlarm(outbox, periods) }),
       ...(eventBusDeadLetterQueue && { busDeadLetters: busDeadLettersAlarm(eventBusDeadLetterQueue) }),
-      ...(nightlyCheck && verifyAlarms(outbox.outboxName, nightlyCheck)),
+      ...(nightlyCheck && verifyAlarms(outbox, nightlyCheck)),
       newDeadLetters: newDeadLettersAlarm(outbox),
     }
     const group = new AlarmGroup<OutboxAlarms>(this, owner, plans, listLeftOutAlarms(props))

@@ -11,7 +11,8 @@ import {
 import { METRICS_DIMENSION, METRICS_NAMESPACE, VERIFY_METRIC } from '../../telemetry/names.js'
 import { HOUR, seconds } from '../synth/validation.js'
 import type { NightlyCheck } from '../verifier.js'
-import type { AlarmPlan } from './alarm-plan.js'
+import type { AlarmPlan, CommandTarget } from './alarm-plan.js'
+import type { MonitoredOutbox } from './monitoring-props.js'
 
 /**
  * Each period has a sweep. CloudWatch allows more than a day only with periods of at least an hour.
@@ -26,7 +27,7 @@ const ONE_NIGHT_HOURS = 28
 const HOURLY_FAILING_HOURS = 4
 
 export function verifyAlarms(
-  outboxName: string,
+  { outboxName, archiveBucket }: MonitoredOutbox,
   { verifierFunction, range, hourly }: NightlyCheck,
 ): Readonly<Record<'eventsMissing' | 'verifyFailing', AlarmPlan>> {
   const metric = (metricName: string): Metric =>
@@ -39,23 +40,23 @@ export function verifyAlarms(
   const nightlyHours = seconds(range) >= TWO_NIGHTS_HOURS * HOUR ? TWO_NIGHTS_HOURS : ONE_NIGHT_HOURS
   const failingHours = hourly ? HOURLY_FAILING_HOURS : nightlyHours
   const check = `The ${hourly ? 'hourly' : 'nightly'} check`
-  const advice = {
-    // The hourly check's range says nothing about a loss's age, so its log has the exact command.
-    command: hourly ? 'verify' : `verify --since ${Math.ceil(seconds(range) / HOUR)}h`,
-    lastStep: `A good run ends this alarm. To start one: \`aws lambda invoke --function-name ${verifierFunction.functionName} --invocation-type Event /dev/null\`.`,
-    logOf: verifierFunction,
-    logSince: hourly ? '2h' : '3d',
-  }
+  const startRun = `A good run ends this alarm. To start one: \`aws lambda invoke --function-name ${verifierFunction.functionName} --invocation-type Event /dev/null\`.`
+  // A `verify` with a fixed age would lose sight of the events while the page waits. The log's command has their times.
+  const advice = { command: null, logOf: verifierFunction }
   return {
     eventsMissing: {
       ...advice,
-      meaning: `${check} found events that a consumer has missed.${hourly ? ' Its log names them, and has the command that sends them.' : ''}`,
+      meaning: `${check} found events that a consumer has missed. Its log names them, and has the command that sends them.`,
+      // The alarm stays on through failed runs, so the last run that names the events can be days old.
+      logSince: '3d',
+      lastStep: (target) => (archiveBucket ? `${startRun} ${adviseReplay(target)}` : startRun),
       metric: metric(VERIFY_METRIC.missing),
       missing: TreatMissingData.IGNORE,
     },
     verifyFailing: {
       ...advice,
-      meaning: `${check} has not checked all ${hourly ? 'events' : 'consumers'} for ${failingHours} hours.`,
+      meaning: `${check} has not checked all ${hourly ? 'events' : 'consumers'} for ${failingHours} hours. Its log says why.`,
+      lastStep: startRun,
       // Only the time since the check was turned on has data, so a new alarm is quiet. The sweeper reports that time,
       // because a verifier whose schedule is broken reports nothing.
       metric: new MathExpression({
@@ -72,4 +73,9 @@ export function verifyAlarms(
       periods: failingHours / PERIOD_HOURS,
     },
   }
+}
+
+/** It has no `npx`, because `doctor` would then advise this replay while the alarm is still on. */
+function adviseReplay({ flags }: CommandTarget): string {
+  return `It also ends when the events get too old. For a consumer with an inbox, and within \`inbox.ttl\`, then use \`outbox replay --to <consumer> --subscribed --since <time> --dry-run ${flags}\`.`
 }

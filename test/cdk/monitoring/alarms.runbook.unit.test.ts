@@ -31,13 +31,15 @@ it('the runbook has exactly one section for each alarm', () => {
 })
 
 describe.each([...alarms])('the alarm %s', (name, { AlarmDescription: description }) => {
-  it('has a description with one sentence, a command, and a link to its section', () => {
+  it('has a description with its meaning, a command, and a link to its section', () => {
     const text = descriptionText(description)
     expect(text).toMatch(
-      /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A (good run|new consumer's) [^`]+`[^`]+`\. )?docs\S+$/,
+      /^(events|verify)-/.test(name)
+        ? /^[A-Z][^.]+\. Its log [^.]+\. Run `aws logs tail [^`]+`\. A good run .+\. docs\S+$/
+        : /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A new consumer's [^`]+`[^`]+`\. )?docs\S+$/,
     )
     expect(text.endsWith(` docs/operations.md#${name}`)).toBe(true)
-    expect(text.includes('Log: ')).toBe(/^(consumer|keeper|subscriber|events|verify)-/.test(name))
+    expect(text.includes('Log: ')).toBe(/^(consumer|keeper|subscriber)-/.test(name))
   })
 
   it('has a section with Meaning, Look, Fix and Fixed when', () => {

@@ -38,6 +38,15 @@ describe("a consumer alarm's log", () => {
     )
   })
 
+  it.each([
+    ['consumer-failing', '1h'],
+    ['keeper-failing', '3h'],
+  ])('reaches as far back as %s does', (name, since) => {
+    expect(descriptionOf(withHandler(() => ({}), { retry: true }).stack, name)).toContain(
+      `--since ${since}\``,
+    )
+  })
+
   it('needs no second export if it is in another stack', () => {
     const { stack } = withHandler((stack) => ({
       logGroup: new LogGroup(new Stack(stack.node.root as App, 'Central'), 'Logs'),
