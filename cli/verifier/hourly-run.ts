@@ -5,8 +5,9 @@
 // 3. It saves the next checkpoint, with the events that are open now (`open-events.ts`).
 //
 // The checkpoint never passes an event that is neither settled nor stored. So it stays behind if a consumer cannot be
-// read, the time is up, or too many events are open. Such a run still reports the losses that it found, but is not
-// completed. A run that is killed saves nothing, and the next one does its work.
+// read, the time is up, or too many events are open. A run is completed if it has judged every event up to the present,
+// wherever the checkpoint stays. Any other run still reports the losses that it found. A run that is killed saves
+// nothing, and the next one does its work.
 
 import { groupBy } from '../../lib/util/collections.js'
 import { errorLine } from '../commands/errors.js'
@@ -64,13 +65,13 @@ export async function runHourly(
   const hasRow = (event: OpenEvent): boolean => rows.reread.has(identify(event))
   carryOverUnchecked(open, last.open.filter(hasRow), findings)
   const readUntil = unchecked.length > 0 ? since : rows.readUntil
+  const judgedUntil = Math.min(readUntil, await findFirstSurplus(findings, clock.now()))
   const next = {
     firstRunAt: last.firstRunAt,
-    ...open.toCheckpoint(Math.min(readUntil, await findFirstSurplus(findings, clock.now()))),
+    ...open.toCheckpoint(judgedUntil),
     lastRecorded: updateLastRecorded(context, last, findings),
   }
   const failures = [
-    ...(next.until < readUntil ? [describeOverflow(next, open)] : []),
     ...(rows.hasExpired && stored
       ? ['The check was so far behind that events may have left the table unchecked.']
       : []),
@@ -82,13 +83,14 @@ export async function runHourly(
     )),
   ]
   const { events, missing } = summarizeRun(findings)
-  const completed = unchecked.length + failures.length === 0 && next.until >= until
+  const completed = unchecked.length + failures.length === 0 && judgedUntil >= until
   return {
     findings,
     summary: { events, missing: missing + open.earlierLosses.length, completed, unchecked },
     notes: [
       ...describeEarlierLosses(open.earlierLosses),
       ...describeGone(last.open.filter((event) => !hasRow(event))),
+      ...(next.until < readUntil ? [describeOverflow(next, open)] : []),
       ...failures,
     ],
   }

@@ -1,22 +1,31 @@
 // The hourly check, with IAM enforced and two stacks. Each test continues where the one before ended.
 
+import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch'
 import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
 import { PutObjectCommand } from '@aws-sdk/client-s3'
+import {
+  GetScheduleCommand,
+  UpdateScheduleCommand,
+  type UpdateScheduleInput,
+} from '@aws-sdk/client-scheduler'
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { BatchWriteCommand, DeleteCommand, GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { jsonResponse } from 'serverless-outbox/local'
-import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { s3Client } from '../../../lib/archive/s3-archive.js'
 import { keptKey } from '../../../lib/dead-letter/kept-letter.js'
 import { chunk } from '../../../lib/util/collections.js'
+import { runCli } from '../../../test/support/cli/run-cli.js'
 import { UNATTENDED } from '../../commands/operation.js'
 import { awsClients } from '../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../commands/shared/aws/find-outbox.js'
 import { verify } from '../../commands/verify/verify.js'
 import { CheckpointStore } from '../../verifier/checkpoint.js'
 import { runHourly } from '../../verifier/hourly-run.js'
+import { signIn } from '../commands/set-up.js'
+import { skipWaits } from '../commands/skip-waits.js'
 import { type Deployed, order, setUp } from '../commands/verify/set-up.js'
 import { runVerifier, VERIFIER } from './run.js'
 
@@ -27,7 +36,13 @@ const CONSUMERS: readonly Deployed[] = [
 ]
 const sweeper = { interval: Duration.hours(1) }
 const { cloud, events, documents, assembly, publish, must, cli, effects } = await setUp(
-  { archive: true, isEncrypted: true, sweeper, verify: { hourly: true } },
+  {
+    archive: true,
+    isEncrypted: true,
+    sweeper,
+    monitoring: { alarms: 'essential' },
+    verify: { hourly: true },
+  },
   CONSUMERS,
 )
 const clients = awsClients({ ...cloud.clientConfig, endpointUrl: cloud.endpoint })
@@ -54,6 +69,11 @@ async function loseMail(aggregateId: string): Promise<OutboxEvent> {
   return event
 }
 
+const verifySpan: Parameters<typeof runHourly>[2] = (given, from, to, continuation) => {
+  const options = { stack: 'Shop', since: new Date(from).toISOString(), until: new Date(to).toISOString() }
+  return verify({ ...given, options }, continuation).select(UNATTENDED)
+}
+
 /** Runs the check in this process. `meanwhile` runs after it has read the checkpoint, and can make its clock jump. */
 function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6 * 86_400_000) {
   let ahead = 0
@@ -61,10 +81,9 @@ function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6
     ahead += ms
   }
   const clock = { now: () => cloud.clock.now() + ahead, sleep: async (ms: number) => jump(ms) }
-  return runHourly({ ...context, clock }, rangeMs, async (given, from, to, continuation) => {
+  return runHourly({ ...context, clock }, rangeMs, async (...span) => {
     await meanwhile(jump)
-    const options = { stack: 'Shop', since: new Date(from).toISOString(), until: new Date(to).toISOString() }
-    return verify({ ...given, options }, continuation).select(UNATTENDED)
+    return verifySpan(...span)
   })
 }
 
@@ -196,6 +215,90 @@ it.each([
   expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
 })
 
+describe('a page that is answered late', () => {
+  // A jump of the clock would otherwise start every run that it passes.
+  beforeAll(async () => {
+    for (const { ref: Name } of cloud.resources('AWS::Scheduler::Schedule')) {
+      const schedule = (await clients.scheduler.send(new GetScheduleCommand({ Name }))) as UpdateScheduleInput
+      await clients.scheduler.send(new UpdateScheduleCommand({ ...schedule, State: 'DISABLED' }))
+    }
+  })
+
+  /** Moves the checkpoint as the runs of those days would have. */
+  async function passQuietDays(days: number): Promise<void> {
+    cloud.clock.jump(days * 86_400_000)
+    const store = new CheckpointStore(context)
+    await store.save({ ...((await store.read()) ?? expect.unreachable()), until: cloud.clock.now() })
+  }
+
+  async function readAlarm() {
+    const AlarmNames = [cloud.physicalId('Shop/Outbox/Monitoring/EventsMissing')]
+    const { MetricAlarms } = await clients.cloudWatch.send(new DescribeAlarmsCommand({ AlarmNames }))
+    return MetricAlarms?.[0] ?? expect.unreachable()
+  }
+
+  /** Adds no range, as `cli` would. */
+  async function paste(command: string) {
+    await signIn(cloud, 'Shop/OnCall')
+    skipWaits(() => cloud.clock.now())
+    return runCli([...command.split(' '), '--endpoint-url', cloud.endpoint, '--region', cloud.region])
+  }
+
+  it("leads on Monday to Friday's event, by the first command in the alarm", async () => {
+    await loseMail('friday')
+    await runVerifier(cloud)
+    await passQuietDays(3)
+    const linesBefore = cloud.logLines(VERIFIER).length
+    await runVerifier(cloud)
+
+    const { StateValue, AlarmDescription = '' } = await readAlarm()
+    expect(StateValue).toBe('ALARM')
+    expect(/`(.+?)`/.exec(AlarmDescription)?.[1]).toBe(
+      `aws logs tail ${cloud.physicalId('Shop/Outbox/VerifierLogs')} --since 3d`,
+    )
+    const log = cloud.logLines(VERIFIER).slice(linesBefore).join('\n')
+    expect(log).toContain('Order/friday')
+    const [, resend = ''] = /outbox (verify --resend .*)/.exec(log) ?? []
+    expect(await paste(`${resend} --yes`)).toMatchObject({ code: 0 })
+    await runVerifier(cloud)
+    expect(await effects('Mail', 'friday')).toEqual([1])
+    expect(await readAlarm()).toMatchObject({ StateValue: 'OK' })
+  })
+
+  it('leads to an event that has left the table, by the replay in the alarm', async () => {
+    const handled = order('Sent', 'before-holiday', 1)
+    await publish(handled)
+    const { eventId } = await loseMail('holiday')
+    await runVerifier(cloud)
+    await passQuietDays(8)
+    await cloud.invoke('Shop/Outbox/Sweeper', {})
+    await runVerifier(cloud)
+
+    const { StateValue, AlarmDescription = '' } = await readAlarm()
+    expect(StateValue).toBe('OK')
+    expect(readLog()).toContain(`Mail missed ${eventId}`)
+    const [, words = ''] = /outbox (replay .+?)`/.exec(AlarmDescription) ?? []
+    const replay = words.replace('<consumer>', 'Mail').replace('<time>', handled.occurredAt)
+    expect((await paste(replay)).out).toMatch(/Sent +1\nall +1\n/)
+    expect(await paste(replay.replace('--dry-run', '--yes'))).toMatchObject({ code: 0 })
+    await runVerifier(cloud)
+    for (const id of ['before-holiday', 'holiday']) expect(await effects('Mail', id)).toEqual([1])
+  })
+})
+
+it('fails a run in which a consumer had too many unhandled events to judge', async () => {
+  const at = cloud.clock.now()
+  await publish(order('Sent', 'surplus', 1))
+  await cloud.clock.advance('6m')
+  const { summary } = await runHourly(context, 86_400_000, async (...span) => {
+    const findings = await verifySpan(...span)
+    for (const { tally } of findings.reconciled)
+      tally.unknown.set('tooMany', { code: 'tooMany', events: 1, examples: [], from: at, to: at })
+    return findings
+  })
+  expect(summary).toEqual({ events: 1, ...HEALTHY, completed: false })
+})
+
 it('counts the events that a release discards, in an hour without any record', async () => {
   await cloud.deploy(
     assembly(CONSUMERS.map((one) => ({ ...one, ...(one.name === 'Mail' && { isPlain: true }) }))),
@@ -207,7 +310,7 @@ it('counts the events that a release discards, in an hour without any record', a
   expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
 })
 
-it('stays behind while too many events are open, and names their consumer', async () => {
+it('completes a run whose open events are too many to store, and names their consumer', async () => {
   const lost = await loseMail('many')
   const { Item = {} } = await documents.send(new GetCommand({ TableName, Key: keyOf(lost) }))
   const copies = Array.from({ length: 5_000 }, (_, at) => ({
@@ -215,7 +318,7 @@ it('stays behind while too many events are open, and names their consumer', asyn
   }))
   for (const part of chunk(copies, 25))
     await documents.send(new BatchWriteCommand({ RequestItems: { [TableName]: part } }))
-  expect(await runVerifier(cloud)).toMatchObject({ missing: 5_002, completed: false })
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 5_002, completed: true })
   expect(readLog()).toMatch(/Too many events are open.*Mail has 5002/)
   expect((await readCheckpoint()).until).toBe(Date.parse(Item['obPublishedAt']))
 })
