@@ -12,10 +12,11 @@ import {
   Function as LambdaFunction,
   Runtime,
 } from 'aws-cdk-lib/aws-lambda'
-import { type ILogGroup, LogGroup, RetentionDays } from 'aws-cdk-lib/aws-logs'
+import { type ILogGroup, LogGroup, LogGroupClass, RetentionDays } from 'aws-cdk-lib/aws-logs'
 import type { Construct } from 'constructs'
 import { OutboxError } from '../errors.js'
 import { dropsMetrics } from '../telemetry/names.js'
+import { logGroupOf } from './synth/cdk-internals.js'
 import { finalProperty, member } from './synth/final-values.js'
 import { validateInteger, type Warning, warnAtSynth } from './synth/validation.js'
 
@@ -85,11 +86,45 @@ function isOwnFunction(construct: unknown): construct is LambdaFunction {
   return typeof member(construct, 'addEnvironment') === 'function'
 }
 
+/** The library uses `hash` from node:crypto, which older runtimes lack. */
+const OLDEST_NODE_VERSION = 20
+
+/** For a writer or a consumer. Call this at synth, because an aspect can set the runtime. */
+export function oldRuntimeWarnings(fn: LambdaFunction): Warning[] {
+  const [runtime, version] = /^nodejs(\d+).*/.exec(String(finalProperty(fn, 'runtime'))) ?? []
+  if (version === undefined || Number(version) >= OLDEST_NODE_VERSION) return []
+  return [
+    {
+      id: 'oldRuntime',
+      text: `The function at '${fn.node.path}' runs ${runtime}, where serverless-outbox fails, because it needs Node.js ${OLDEST_NODE_VERSION} or later. The local cloud does not show this. Set \`runtime: Runtime.NODEJS_24_X\`.`,
+    },
+  ]
+}
+
 /**
- * Call this at synth, because aspects often set the level.
+ * Call this at synth, because aspects often set the log level and the log class.
  * @param loss what happens without the metrics, as a sentence
  */
-export function logLevelWarnings(fn: LambdaFunction, loss: string): Warning[] {
+export function lostMetricsWarnings(fn: LambdaFunction, loss: string): Warning[] {
+  return [...logLevelWarnings(fn, loss), ...logClassWarnings(fn, loss)]
+}
+
+/** https://docs.aws.amazon.com/AmazonCloudWatch/latest/logs/CloudWatch_Logs_Log_Classes.html */
+function logClassWarnings(fn: LambdaFunction, loss: string): Warning[] {
+  const group = logGroupOf(fn)
+  const logClass = group && finalProperty(group, 'logGroupClass')
+  if (logClass === undefined || logClass === LogGroupClass.STANDARD) return []
+  const has =
+    typeof logClass === 'string' ? `of the class ${logClass}` : 'whose class only the deployment knows'
+  return [
+    {
+      id: 'logClassDropsMetrics',
+      text: `The function at '${fn.node.path}' has a log group ${has}. CloudWatch extracts metrics only from the class STANDARD. ${loss} Use that class. If an aspect sets it, make the aspect skip this group. A deployed group must be replaced: docs/deploying.md#log-classes`,
+    },
+  ]
+}
+
+function logLevelWarnings(fn: LambdaFunction, loss: string): Warning[] {
   const level = finalProperty(fn, 'loggingConfig.applicationLogLevel')
   if (level === undefined || (typeof level === 'string' && !dropsMetrics(level))) return []
   const has =
@@ -157,7 +192,7 @@ export function outboxFunction(scope: Construct, id: string, options: OutboxFunc
       POWERTOOLS_LOG_LEVEL: settings.logLevel,
     },
   })
-  warnAtSynth(fn, () => logLevelWarnings(fn, 'The alarms that read them then never fire.'))
+  warnAtSynth(fn, () => lostMetricsWarnings(fn, 'The alarms that read them then never fire.'))
   return fn
 }
 

@@ -1,6 +1,7 @@
 import { Aspects, CfnParameter, Duration } from 'aws-cdk-lib'
 import { SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2'
-import { CfnFunction } from 'aws-cdk-lib/aws-lambda'
+import { CfnFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { CfnLogGroup, LogGroup, LogGroupClass } from 'aws-cdk-lib/aws-logs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
@@ -102,4 +103,54 @@ it('warns about a log level that only the deployment knows, and not about JSON l
     new CfnParameter(stack, 'Level').valueAsString,
   )
   expect(warningsOf(stack)).toEqual([expect.stringMatching(/Sweeper' has .* only the deployment knows/)])
+})
+
+it('warns about each function whose log group an aspect puts in the class Infrequent Access', () => {
+  const { stack } = setUpConsumerStack((scope) => ({
+    retry: true,
+    handler: handlerFunction(scope, 'Handler', { logGroup: new LogGroup(scope, 'Logs') }),
+  }))
+  Aspects.of(stack).add({
+    visit: (construct) => {
+      if (construct instanceof CfnLogGroup)
+        construct.addPropertyOverride('LogGroupClass', 'INFREQUENT_ACCESS')
+    },
+  })
+  const paths = warningsOf(stack).map(
+    (text) => /'Shop\/(.+)' has .* class INFREQUENT_ACCESS.*logClassDropsMetrics/.exec(text)?.[1],
+  )
+  expect(paths.toSorted()).toEqual([
+    'Handler',
+    'Outbox/Redrive',
+    'Outbox/Relay',
+    'Outbox/Shipping/Keeper',
+    'Outbox/Sweeper',
+  ])
+})
+
+it('warns about a log class that only the deployment knows, and not about the class Standard', () => {
+  const { stack, outbox } = setUpOutboxStack()
+  override(outbox.relayFunction.logGroup, 'LogGroupClass', LogGroupClass.STANDARD)
+  override(outbox.sweeperFunction.logGroup, 'LogGroupClass', new CfnParameter(stack, 'Class').valueAsString)
+  expect(warningsOf(stack)).toEqual([
+    expect.stringMatching(/Sweeper' has .* class only the deployment knows/),
+  ])
+})
+
+it.each([
+  [Runtime.NODEJS_16_X, ['Both', 'Consumer', 'Writer']],
+  [Runtime.NODEJS_18_X, ['Both', 'Consumer', 'Writer']],
+  [Runtime.NODEJS_20_X, []],
+])('warns once about each writer and consumer if the library fails on $name', (runtime, warned) => {
+  const { stack, outbox } = setUpOutboxStack()
+  const both = handlerFunction(stack, 'Both', { runtime })
+  outbox.grantWrite(both)
+  outbox.addConsumer('Billing', { handler: both, allEvents: true })
+  outbox.addConsumer('Mail', { handler: handlerFunction(stack, 'Consumer', { runtime }), allEvents: true })
+  outbox.grantReadWrite(handlerFunction(stack, 'Writer', { runtime }).addAlias('live'))
+  const paths = warningsOf(stack).flatMap(
+    (text) =>
+      /'Shop\/(.+)' runs nodejs\d+\.x, where serverless-outbox fails.*oldRuntime]/.exec(text)?.[1] ?? [],
+  )
+  expect(paths.toSorted()).toEqual(warned)
 })

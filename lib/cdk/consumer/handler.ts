@@ -7,7 +7,7 @@ import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
-import { functionOf, logLevelWarnings } from '../function.js'
+import { functionOf, lostMetricsWarnings } from '../function.js'
 import { variableIfItFits } from '../limits/variables.js'
 import { finalNumber, finalProperty, lazySecondsText, member } from '../synth/final-values.js'
 import { seconds, type Warning } from '../synth/validation.js'
@@ -46,7 +46,10 @@ export function handlerWarnings(fn: LambdaFunction, queue: IQueue, settings: Han
     ...durableHandlerWarnings(fn, queue, settings.visibilityTimeout),
     ...runtimeWarnings(fn, queue, settings),
     ...(otherLanguageOf(fn) === undefined
-      ? logLevelWarnings(fn, "The consumer's counts then stay empty, and your own alarms on them never fire.")
+      ? lostMetricsWarnings(
+          fn,
+          "The consumer's counts then stay empty, and your own alarms on them never fire.",
+        )
       : []),
   ]
 }

@@ -12,6 +12,7 @@ import { busWithoutExport } from '../bus.js'
 import { noteConsumer } from '../consumer-registry.js'
 import { describeImportedTable } from '../describe-imported-table.js'
 import { importedKeyWarnings } from '../encryption-key.js'
+import { oldRuntimeWarnings } from '../function.js'
 import { grantEraseConsumer } from '../grants/erasers.js'
 import { grantRecoverConsumer } from '../grants/leftovers.js'
 import { grantOperateConsumer, grantReplay } from '../grants/operators.js'
@@ -230,7 +231,10 @@ export class OutboxConsumer extends ConsumerMetrics {
       ...holdWarnings(final(), given.outbox),
       ...handlerWarnings(handlerFunction, this.queue, final()),
     ])
-    warnAtSynth(handlerFunction, () => variablesWarnings(handlerFunction))
+    warnAtSynth(handlerFunction, () => [
+      ...variablesWarnings(handlerFunction),
+      ...oldRuntimeWarnings(handlerFunction),
+    ])
     acknowledgeFindings(this)
     addWarnings(this, importedKeyWarnings(settings.encryptionKey))
     this.node.addValidation({ validate: () => validateUniqueInboxName(this, this.#allConsumers()) })

@@ -5,7 +5,7 @@ import type { IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { OutboxError } from '../../errors.js'
 import { REQUEST_PREFIX } from '../../store/layout.js'
-import { functionOf, unqualified } from '../function.js'
+import { functionOf, oldRuntimeWarnings, unqualified } from '../function.js'
 import { variablesWarnings } from '../limits/variables.js'
 import { variableNames } from '../synth/cdk-internals.js'
 import { addWarnings, validateEnvironment, type Warning, warnAtSynth } from '../synth/validation.js'
@@ -114,6 +114,7 @@ export function setWriterEnvironment(
     if ('functionArn' in grantee) addWarnings(outbox, [IMPORTED_WRITER])
     return
   }
+  warnAtSynth(fn, () => oldRuntimeWarnings(fn))
   // An app may manage the variables of a singleton itself, or those of a function from another copy of the CDK. So
   // these are never refused, and keep what they have.
   const isPlain = unqualified(grantee) instanceof LambdaFunction

@@ -35,6 +35,11 @@ export function variableNames(fn: LambdaFunction): string[] {
   return typeof variables.keys === 'function' ? [...variables.keys()] : Object.keys(variables)
 }
 
+/** The function's public `logGroup` would add a custom resource if the function has no group. */
+export function logGroupOf(fn: LambdaFunction): IConstruct | undefined {
+  return Reflect.get(fn, '_logGroup')
+}
+
 export interface Template {
   readonly Resources: Record<string, object>
   readonly Outputs?: Record<string, object>

@@ -16,6 +16,7 @@ import {
 } from 'aws-cdk-lib'
 import { Alarm, Metric } from 'aws-cdk-lib/aws-cloudwatch'
 import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it, vi } from 'vitest'
@@ -25,6 +26,7 @@ import {
   emptyingRole,
   fieldsOf,
   isFromExportValue,
+  logGroupOf,
   onOverflowPolicy,
   propertyOverrides,
   renderResource,
@@ -40,6 +42,15 @@ function setUp() {
   const stack = new Stack(app, 'Shop')
   return { app, stack, queue: new CfnQueue(stack, 'Queue') }
 }
+
+it("finds a function's log group, and creates none", () => {
+  const { stack } = setUp()
+  const logGroup = new LogGroup(stack, 'Logs')
+  expect(logGroupOf(handlerFunction(stack, 'Given', { logGroup }))).toBe(logGroup)
+  expect(logGroupOf(handlerFunction(stack, 'Without'))).toBeUndefined()
+  const app = new App({ context: { '@aws-cdk/aws-lambda:useCdkManagedLogGroup': true } })
+  expect(logGroupOf(handlerFunction(new Stack(app, 'Managed')))).toBeInstanceOf(LogGroup)
+})
 
 it("reads a resource's overrides", () => {
   const { queue } = setUp()
