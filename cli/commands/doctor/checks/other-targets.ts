@@ -81,11 +81,14 @@ async function addUncovered(
   const queue = read.find(({ status }) => status.functionName === nameOf(targetArn).split(':')[0])?.status
     .queue
   const route = routes.find(({ queueArn }) => queueName(queueArn) === queue)
-  // By default, a new consumer hears only the first source.
-  const [source] = parseSources(outbox.environment)
-  const uncovered = describeUncovered(pattern, route?.patterns ?? [{ source: source && [source] }])
+  const sources = parseSources(outbox.environment)
+  const uncovered = describeUncovered(
+    pattern,
+    route?.patterns ?? [sources.length === 0 ? {} : { source: sources }],
+  )
   if (uncovered.length === 0) return answer
-  const consumer = route === undefined ? `a consumer of ${source}` : `the consumer ${route.name}`
+  const consumer =
+    route === undefined ? `a consumer of ${sources.join(' and ')}` : `the consumer ${route.name}`
   return warning(
     `${answer.what}. Unlike ${consumer}, it also takes events with ${uncovered.join(', or with ')}`,
     `${answer.mend}, but only once the consumer's \`sources\` and \`events\` cover those that you need`,

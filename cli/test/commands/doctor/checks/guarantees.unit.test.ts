@@ -197,9 +197,14 @@ describe('other rules', () => {
     expect(await run('other rules', { rules })).toEqual({ text: 'ok none', calls: 4 })
   })
 
-  it("lists a rule that takes only one of the outbox's further sources", async () => {
+  it("lists a rule that takes only one of the outbox's further sources, and does not call that source foreign", async () => {
     const rules = [[{ Name: 'old', EventPattern: '{"source":["post"]}' }, fn]] as const
-    expect((await run('other rules', { rules })).text).toMatch(/^warning old .* the source post/)
+    expect((await run('other rules', { rules })).text).toMatch(/^warning old [^→]*destination → /)
+  })
+
+  it("names only the sources that are not the outbox's", async () => {
+    const rules = [[{ Name: 'old', EventPattern: '{"source":["post","bank"]}' }, fn]] as const
+    expect((await run('other rules', { rules })).text).toMatch(/takes events with the source bank →/)
   })
 
   it.each<[string | Error, RegExp]>([
@@ -212,7 +217,7 @@ describe('other rules', () => {
       arn('logs', 'log-group:all'),
       /^ok old can send events to log-group:all \(logs\), which is not a consumer[^→]+$/,
     ],
-    [fn, /Unlike a consumer of shop, it also takes events with any other source → .*but only once/],
+    [fn, /Unlike a consumer of shop and post, it also takes events with any other source → .*but only once/],
     [arn('states', 'stateMachine:Flow'), /^warning old starts Flow directly: .* → .*execution's name/],
     [DENIED, /^unknown Cannot list the targets of old\./],
   ])('describes the target %s', async (target, line) => {
