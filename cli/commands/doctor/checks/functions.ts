@@ -1,9 +1,10 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { functionVariable } from '../../shared/aws/find-outbox.js'
-import { functionMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
+import { type Datapoint, functionMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import type { OutboxFunctions } from '../../shared/deployment/deployment.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
+import type { DoctorContext } from '../context.js'
 import { isSweeperPaused } from './pause.js'
 
 const OF_ALL = ['name', 'tableName', 'partitionKey', 'sortKey', 'ttlAttribute'] as const
@@ -49,7 +50,7 @@ const MINUTE = 60
 /** The period in which sweeps count as recent. Minutes. */
 const LOOK_BACK = 30
 /** The longest gap to expect, because sweeps may be an hour apart. Minutes. */
-const LONGEST_INTERVAL = 65
+export const LONGEST_INTERVAL = 65
 /** The number of missed sweeps that counts as a problem. The alarm uses the same number. */
 const LEFT_OUT = 5
 
@@ -57,16 +58,12 @@ const LEFT_OUT = 5
 export const sweepSchedule: Check = {
   name: 'sweeps',
   run: async (context) => {
-    const { clients, outbox, functions, clock } = context
+    const { outbox, functions, clock } = context
     const { sweeperFunctionName, stack } = outbox
     if (await isSweeperPaused(context)) return []
     if (sweeperFunctionName === undefined) return unknown('The sweeper is not known', 'pass --stack <name>')
     const now = clock.now()
-    const span = { from: now - LONGEST_INTERVAL * MINUTE * 1_000, to: now }
-    const { invocations } = await readMetrics(clients, span, {
-      invocations: functionMetric(sweeperFunctionName, 'Invocations', 'Sum'),
-    })
-    const sweeps = invocations.filter(({ value }) => value > 0)
+    const sweeps = await readSweeps(context)
     const fix = `docs/operations.md#no-heartbeat; is the schedule of stack ${stack} enabled?`
     if (sweeps.length === 0) {
       const changedAt = Date.parse((await functions()).sweeper?.LastModified ?? '')
@@ -83,6 +80,30 @@ export const sweepSchedule: Check = {
     const count = sumValues(sweeps.filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000))
     return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
   },
+}
+
+/** The minutes in which the sweeper ran, newest first. There are none if the sweeper is not known. */
+async function readSweeps({
+  clients,
+  clock,
+  outbox: { sweeperFunctionName },
+}: DoctorContext): Promise<Datapoint[]> {
+  if (sweeperFunctionName === undefined) return []
+  const span = { from: clock.now() - LONGEST_INTERVAL * MINUTE * 1_000, to: clock.now() }
+  const { invocations } = await readMetrics(clients, span, {
+    invocations: functionMetric(sweeperFunctionName, 'Invocations', 'Sum'),
+  })
+  return invocations.filter(({ value }) => value > 0)
+}
+
+/**
+ * Estimates `sweeper.interval` in seconds, because operators may not read the schedule. After a single sweep, it is at
+ * least the time since then. Without a sweep, the result is 0. @throws the SDK's error
+ */
+export async function estimateSweepInterval(context: DoctorContext): Promise<number> {
+  const times = (await readSweeps(context)).map(({ at }) => at)
+  const now = context.clock.now()
+  return Math.round((usualInterval(times) ?? now - (times[0] ?? now)) / 1_000)
 }
 
 /** The usual time between sweeps, in milliseconds. Undefined if there were too few. */

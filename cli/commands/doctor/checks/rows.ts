@@ -1,4 +1,5 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
@@ -9,6 +10,7 @@ import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
 import type { DoctorContext } from '../context.js'
 import { findDelayCauses } from './delay-causes.js'
+import { estimateSweepInterval } from './functions.js'
 
 /** The states of a replica that is replicating or about to start. */
 const ALIVE: ReadonlySet<ReplicaStatus> = new Set(['ACTIVE', 'CREATING', 'UPDATING'])
@@ -65,8 +67,17 @@ export const strayRows: Check = {
   },
 }
 
-/** The alarm's default threshold. Seconds. */
+/** The alarm's usual threshold. A shorter wait is never a problem. Seconds. */
 const LATE = 5 * 60
+
+/** The threshold of `oldest-pending-age` in seconds. If that alarm cannot be found, this is its default of two sweeps. */
+async function readAllowedWait(context: DoctorContext): Promise<number> {
+  const { outbox } = context
+  // The checks `alarms` and `sweeps` say why something cannot be read.
+  const alarms = await context.alarms().catch(() => undefined)
+  const threshold = alarms?.pendingAgeThreshold(outbox.environment[ENVIRONMENT.name] ?? outbox.name)
+  return Math.max(LATE, threshold ?? 2 * (await estimateSweepInterval(context).catch(() => 0)))
+}
 
 export const oldPending: Check = {
   name: 'pending events',
@@ -77,8 +88,9 @@ export const oldPending: Check = {
     const age = Math.round((waits.longest ?? 0) / 1_000)
     // A delay is often over when someone answers its alarm. The metrics only explain, so they never change the verdict.
     const causes = await findDelayCauses(context).catch(() => undefined)
-    if (age < LATE)
-      return ok(`${pending}, none older than ${ageText(LATE)}${causes ? `. ${causes.text}` : ''}`)
+    const allowed = age <= LATE ? LATE : await readAllowedWait(context)
+    if (age <= allowed)
+      return ok(`${pending}, none older than ${ageText(allowed)}${causes ? `. ${causes.text}` : ''}`)
     const [status, what] =
       waits.longest === waits.pending
         ? ['pending', `${pending} ${pending === 1 ? 'waits' : 'wait'}, the oldest for ${ageText(age)}`]

@@ -81,6 +81,11 @@ export class Alarms {
     return this.#metric.filter((alarm) => ownerOf(alarm) === name).map((alarm) => this.#notice(alarm))
   }
 
+  /** The threshold of this outbox's alarm `oldest-pending-age`, in seconds. Undefined if it has no such alarm. */
+  pendingAgeThreshold(name: string): number | undefined {
+    return this.#metric.find(({ AlarmName }) => AlarmName === `${name}-oldest-pending-age`)?.Threshold
+  }
+
   /**
    * The construct's alarms for the consumer with this dead-letter queue. The user's own alarms on that queue count only
    * if they notify someone.

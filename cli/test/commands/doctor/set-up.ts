@@ -1,4 +1,4 @@
-import { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
+import { GetMetricDataCommand, type GetMetricDataInput, type MetricAlarm } from '@aws-sdk/client-cloudwatch'
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import { type EventSourceMappingConfiguration, ListEventSourceMappingsCommand } from '@aws-sdk/client-lambda'
 import { ListObjectsV2Command, S3Client } from '@aws-sdk/client-s3'
@@ -65,6 +65,11 @@ export interface Deployment {
   readonly sweeps?: readonly number[]
   /** Minutes since the last sweep. */
   readonly silence?: number
+  /** For the other metrics, by name: how many minutes ago each had the value 1. */
+  readonly metrics?: Readonly<Record<string, readonly number[]>>
+  readonly alarms?: readonly MetricAlarm[] | Error
+  /** Minutes since a scheduled event became due. */
+  readonly overdue?: number
   readonly deployedAt?: number
   /** Name of the archive's bucket. */
   readonly bucket?: string
@@ -86,6 +91,15 @@ export function namedError(name: string): Error {
   return Object.assign(new Error(name), { name })
 }
 
+/** The alarm `oldest-pending-age` of the outbox with this name. */
+export function pendingAgeAlarm(minutes: number, outbox: string = 'outbox'): MetricAlarm {
+  return {
+    AlarmName: `${outbox}-oldest-pending-age`,
+    AlarmDescription: 'An event is late. docs/operations.md#oldest-pending-age',
+    Threshold: minutes * 60,
+  }
+}
+
 export function dueBefore(milliseconds: number): string {
   return newFence(START - milliseconds)
 }
@@ -98,6 +112,9 @@ export async function runCheck(
     mapping = {},
     sweeps = [],
     silence = 0,
+    metrics = {},
+    alarms = [],
+    overdue,
     deployedAt = 0,
     bucket,
     s3,
@@ -110,15 +127,18 @@ export async function runCheck(
   onTestFinished(clients.close)
   mockClient(clients.cloudWatch)
     .on(GetMetricDataCommand)
-    .resolves({
-      MetricDataResults: [
-        {
-          Id: 'invocations',
-          Timestamps: sweeps.map((_, place) => new Date(START - (silence + place) * MINUTE)),
-          Values: [...sweeps],
-        },
-      ],
-    })
+    .callsFake(({ MetricDataQueries = [] }: GetMetricDataInput) => ({
+      MetricDataResults: MetricDataQueries.map(({ Id, MetricStat }) => {
+        const name = MetricStat?.Metric?.MetricName ?? ''
+        const ages =
+          name === 'Invocations' ? sweeps.map((_, place) => silence + place) : (metrics[name] ?? [])
+        return {
+          Id,
+          Timestamps: ages.map((age) => new Date(START - age * MINUTE)),
+          Values: name === 'Invocations' ? [...sweeps] : ages.map(() => 1),
+        }
+      }),
+    }))
   mockClient(clients.sqs)
     .on(GetQueueAttributesCommand)
     .resolves({ Attributes: { ApproximateNumberOfMessages: String(notices) } })
@@ -170,13 +190,17 @@ export async function runCheck(
       dead: 0,
       noticesWaiting: 0,
       oldestPending: undefined,
+      firstScheduled: overdue === undefined ? undefined : START - overdue * MINUTE,
       empty: new Set(),
       strays: [],
       isComplete: true,
     }),
     subscribers: async () => ({ all: [], inStack: [], foreign: [] }),
     consumers: async () => ({ routes: [], read: [] }),
-    alarms: async () => new Alarms([], []),
+    alarms: async () => {
+      if (alarms instanceof Error) throw alarms
+      return new Alarms(alarms, [])
+    },
     sample: async () => ({
       entries: [{ key: { partition: 'OUTBOX#Order#1', sort: 'e' }, shard: 'P#eu-west-1#00', due: '' }],
       lookedAt: 1,

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
-import { type Deployment, runCheck } from '../set-up.js'
+import { ageText } from '../../../../commands/text.js'
+import { type Deployment, namedError, pendingAgeAlarm, runCheck } from '../set-up.js'
 
 it.each<[string, string, Deployment, string]>([
   [
@@ -32,4 +33,26 @@ it('reports a notice that has no dead row, because it may be the last copy of it
     /"problem".*outbox orphans list/,
   )
   expect(JSON.stringify(await runCheck('dead letters', { notices: 0 }))).toContain('"ok"')
+})
+
+const EVERY_15_MINUTES = Array.from({ length: 31 }, (_, minute) => (minute % 15 === 0 ? 1 : 0))
+
+it.each<[string, number, Deployment]>([
+  ["the alarm's threshold", 120, { alarms: [pendingAgeAlarm(600, 'other'), pendingAgeAlarm(120)] }],
+  ['5 minutes if the threshold is lower', 5, { alarms: [pendingAgeAlarm(1)] }],
+  ['two intervals without an alarm', 30, { sweeps: EVERY_15_MINUTES }],
+  [
+    'two intervals if the alarms cannot be read',
+    30,
+    { sweeps: EVERY_15_MINUTES, alarms: namedError('AccessDeniedException') },
+  ],
+  ['twice the time since the only sweep', 80, { sweeps: [1], silence: 40 }],
+  ['5 minutes without an alarm or a sweep', 5, {}],
+])('lets an event wait for %s', async (_, minutes, deployment) => {
+  expect(await runCheck('pending events', { ...deployment, overdue: minutes })).toMatchObject([
+    { result: 'ok', what: `0, none older than ${ageText(minutes * 60)}` },
+  ])
+  expect(await runCheck('pending events', { ...deployment, overdue: minutes + 1 })).toMatchObject([
+    { result: 'problem' },
+  ])
 })
