@@ -16,6 +16,7 @@ import { FOREIGN_CHECKS } from './checks/foreign-consumers.js'
 import { functionEnvironments, sweepSchedule } from './checks/functions.js'
 import { guarantees, outboxAlarms } from './checks/guarantees.js'
 import { inboxesFirst, leftBehind } from './checks/left-behind.js'
+import { missingMetrics } from './checks/metrics.js'
 import { classicRules } from './checks/migration.js'
 import { movingLetters } from './checks/moving-letters.js'
 import { otherRules, otherSubscribers } from './checks/other-targets.js'
@@ -118,6 +119,7 @@ export const CHECKS: readonly Check[] = [
   mappingSettings,
   functionEnvironments,
   sweepSchedule,
+  missingMetrics,
   eventBus,
   busPolicy,
   customBus,
