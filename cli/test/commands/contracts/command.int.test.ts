@@ -88,6 +88,7 @@ describe('outbox contracts', () => {
     expect(edited).toMatchObject({
       code: 1,
       out: expect.stringMatching(/^outdated {2}.*OrderPaid\.v1\.ts\n1 contracts/),
+      error: expect.stringContaining('Keep formatters such as Prettier out of that folder'),
     })
     await writeFile(join(folder, 'contracts', 'OrderPaid.v1.schema.json'), 'no JSON')
     expect(await contracts(module, '--check')).toMatchObject({
