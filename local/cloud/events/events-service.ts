@@ -100,6 +100,7 @@ export function createEventsService(environment: LocalEnvironment): EventsServic
   const schedules = new RuleSchedules({ ...common, fire: (rule, due) => router.fire(rule, due) })
   const replays = new Replays({
     ...common,
+    warn: (message) => spies.warn(message),
     route: (event, busArn, ruleArns) => {
       const bus = buses.find(busArn)
       if (bus !== undefined) router.route(event, bus, ruleArns)

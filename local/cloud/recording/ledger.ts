@@ -1,5 +1,5 @@
 import { LocalCloudError } from '../core/errors.js'
-import { isRecord, parseJson } from '../core/json.js'
+import { asRecord, type JsonRecord, parseJson } from '../core/json.js'
 import type { LocalCloud } from '../local-cloud.js'
 import { realTimeout } from '../time/clock.js'
 import { type RecordedCall, sentMessages } from './spy-log.js'
@@ -168,13 +168,15 @@ export class Ledger {
 
 /** Returns undefined if the message is not an outbox event. A rule can send any input to the queue. */
 function eventIdOf(body: string): string | undefined {
-  const envelope = parseJson(body)
-  const detail = isRecord(envelope) ? envelope['detail'] : undefined
-  // An event with `shape: 'flat'` has its metadata in `_outbox`.
-  const parts = isRecord(detail) ? (detail['_outbox'] ?? detail) : undefined
-  const metadata = isRecord(parts) ? parts['metadata'] : undefined
-  const eventId = isRecord(metadata) ? metadata['eventId'] : undefined
+  const { eventId } = outboxMetadataIn(parseJson(body))
   return typeof eventId === 'string' ? eventId : undefined
+}
+
+/** The outbox's metadata in an event's envelope. It is empty if the event has none. */
+export function outboxMetadataIn(envelope: unknown): JsonRecord {
+  const detail = asRecord(asRecord(envelope)['detail'])
+  // An event with `shape: 'flat'` has its metadata in `_outbox`.
+  return asRecord(asRecord(detail['_outbox'] ?? detail)['metadata'])
 }
 
 /**

@@ -13,6 +13,7 @@ export interface FunctionSetup {
   readonly activity: Activity
   readonly folder: string
   readonly logLines: string[]
+  readonly warnings: readonly string[]
   /** Resolves with the first log line that contains the text, past or future. */
   readonly logLine: (containing: string) => Promise<string>
   readonly invoke: (event: unknown) => Promise<unknown>
@@ -33,6 +34,7 @@ export async function setUpFunction(
   const files = typeof code === 'string' ? { 'index.mjs': code } : code
   for (const [name, content] of Object.entries(files)) await writeFile(join(folder, name), content)
   const logLines: string[] = []
+  const warnings: string[] = []
   const watchers = new Set<() => void>()
   const configuration = functionConfiguration(
     { Runtime: 'nodejs24.x', Handler: 'index.handler', Timeout: 30, MemorySize: 256, ...options.properties },
@@ -56,6 +58,7 @@ export async function setUpFunction(
       credentialsOf: () => ({ accessKeyId: 'AKIASUBJECT', secretAccessKey: 'not-a-secret' }),
     },
     spies: {
+      warn: (message) => warnings.push(message),
       recordInvocation: () => {},
       recordLogLine: (_name, line) => {
         logLines.push(line)
@@ -74,6 +77,7 @@ export async function setUpFunction(
     activity,
     folder,
     logLines,
+    warnings,
     logLine: (containing) =>
       new Promise((resolve) => {
         const watch = (): void => {

@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events'
 import { AwsError } from '../../core/errors.js'
 import type { JsonRecord } from '../../core/json.js'
+import { outboxMetadataIn } from '../../recording/ledger.js'
 import type { InFlight } from '../../time/activity.js'
 import { type Clock, MINUTE } from '../../time/clock.js'
 import { shuffle } from '../../time/seeded-random.js'
@@ -17,6 +18,7 @@ export interface ReplayEnvironment {
   readonly stopping: AbortSignal
   /** Puts the event on the archive's bus. If `ruleArns` is set, only those rules see it. */
   readonly route: (event: AcceptedEvent, busArn: string, ruleArns: ReadonlySet<string> | undefined) => void
+  readonly warn: (message: string) => void
 }
 
 /** How long a replay is STARTING, and how long each minute of events takes. AWS documents no speed. Milliseconds. */
@@ -85,13 +87,18 @@ export class Replays {
   }
 
   async #run(replay: Replay, cancelled: AbortSignal): Promise<void> {
-    const { clock, random, archives, stopping, route } = this.#environment
+    const { clock, random, archives, stopping, route, warn } = this.#environment
     const signal = AbortSignal.any([cancelled, stopping])
     const { archive, ruleArns } = replay
     await clock.sleep(STEP, signal)
     if (!signal.aborted) {
       replay.state = 'RUNNING'
-      for (const minute of minutesOf(archives.eventsOf(archive), replay)) {
+      const minutes = minutesOf(archives.eventsOf(archive), replay)
+      if (minutes.flat().some(hasOnlyEnvelopeId))
+        warn(
+          `Replay ${replay.name} sends plain or bare events. They keep their \`id\` here, but AWS probably gives them a new \`id\`, so an inbox would not skip them. Make their effects safe to repeat: docs/sources.md#duplicates-of-foreign-events`,
+        )
+      for (const minute of minutes) {
         for (const event of shuffle(minute, random)) {
           replay.eventLastReplayedTime = event.time
           route(replayedEvent(event, replay.name, clock.now()), archive.eventSourceArn, ruleArns)
@@ -104,6 +111,12 @@ export class Replays {
     replay.endedAt = clock.now()
     this.#cancellations.delete(replay)
   }
+}
+
+/** Metadata that is about another type was copied, so its ID is not this event's. */
+function hasOnlyEnvelopeId({ text }: ArchivedEvent): boolean {
+  const envelope: JsonRecord = JSON.parse(text)
+  return outboxMetadataIn(envelope)['eventType'] !== envelope['detail-type']
 }
 
 /**
@@ -179,7 +192,10 @@ export function describeReplayMembers(replay: Replay): JsonRecord {
 /** The field that marks a replayed event. https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-archive.html */
 export const REPLAY_NAME = 'replay-name'
 
-/** The event as a replay sends it: the same id, time and detail, and the name of the replay. */
+/**
+ * The event as a replay sends it: the same id, time and detail, and the name of the replay. AWS does not document
+ * whether the id stays. The acceptance check `bus-replay-id` finds that out.
+ */
 export function replayedEvent(archived: ArchivedEvent, replayName: string, now: number): AcceptedEvent {
   const { id, traceHeader, path } = archived
   const text = `${archived.text.slice(0, -1)},"${REPLAY_NAME}":${JSON.stringify(replayName)}}`

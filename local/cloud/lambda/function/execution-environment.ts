@@ -25,6 +25,8 @@ export interface ExecutionEnvironmentOptions {
   readonly activity: Activity
   readonly heldCalls: HeldCalls
   readonly onLog: (text: string) => void
+  /** Called if the handler that was loaded has a third parameter. */
+  readonly onCallbackHandler: () => void
 }
 
 /** How the worker ended, as reported to the invocation that was running. */
@@ -154,6 +156,7 @@ export class ExecutionEnvironment {
   #receive(message: RuntimeMessage, ready: (error: ErrorReport | undefined) => void): void {
     switch (message.kind) {
       case 'ready':
+        if (message.takesCallback) this.#options.onCallbackHandler()
         ready(undefined)
         break
       case 'init-error':

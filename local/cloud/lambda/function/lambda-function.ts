@@ -29,10 +29,13 @@ export interface LambdaFunctionOptions {
   readonly clock: SharedClock
   readonly activity: Activity
   readonly heldCalls: HeldCalls
-  readonly spies: Pick<SpyLog, 'recordInvocation' | 'recordLogLine'>
+  readonly spies: Pick<SpyLog, 'recordInvocation' | 'recordLogLine' | 'warn'>
   /** The maximum number of workers per function. Lambda would start more, but here further invocations wait. */
   readonly maximumEnvironments: number
 }
+
+/** https://docs.aws.amazon.com/lambda/latest/dg/nodejs-handler.html */
+const LAST_NODE_WITH_CALLBACKS = 22
 
 /** A function with its execution environments. */
 export class LambdaFunction {
@@ -41,6 +44,7 @@ export class LambdaFunction {
   readonly #options: LambdaFunctionOptions
   readonly #pool: EnvironmentPool<ExecutionEnvironment>
   #running = 0
+  #hasWarnedOfCallback = false
 
   constructor(configuration: FunctionConfiguration, options: LambdaFunctionOptions) {
     this.#configuration = configuration
@@ -168,7 +172,16 @@ export class LambdaFunction {
       activity,
       heldCalls,
       onLog: (text) => this.#log(text),
+      onCallbackHandler: () => this.#warnOfCallback(configuration),
     })
+  }
+
+  #warnOfCallback({ logicalId, runtime }: FunctionConfiguration): void {
+    if (this.#hasWarnedOfCallback || Number(nodeVersionOf(runtime)) <= LAST_NODE_WITH_CALLBACKS) return
+    this.#hasWarnedOfCallback = true
+    this.#options.spies.warn(
+      `The handler of function ${logicalId} has three parameters. It runs here, but on AWS it cannot start on ${runtime}. Remove the callback parameter, and make the handler async.`,
+    )
   }
 
   #log(text: string): void {
@@ -190,7 +203,11 @@ function moduleFolders({ optRoot, runtime }: FunctionConfiguration): ModuleFolde
   if (optRoot === undefined) return undefined
   // The project's SDK comes first. The local cloud has the clients of the services that it emulates.
   const sdkFolders = [process.cwd(), fileURLToPath(new URL('.', import.meta.url))]
-  return { optRoot, nodeVersion: runtime.replace(/\D/g, ''), sdkFolders }
+  return { optRoot, nodeVersion: nodeVersionOf(runtime), sdkFolders }
+}
+
+function nodeVersionOf(runtime: string): string {
+  return runtime.replace(/\D/g, '')
 }
 
 function withinResponseLimit(outcome: InvocationOutcome): InvocationOutcome {

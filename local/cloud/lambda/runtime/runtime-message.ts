@@ -58,7 +58,7 @@ export interface ErrorReport {
 
 /** From the worker to the service. */
 export type RuntimeMessage =
-  | { readonly kind: 'ready' }
+  | { readonly kind: 'ready'; readonly takesCallback: boolean }
   | { readonly kind: 'init-error'; readonly error: ErrorReport }
   | { readonly kind: 'log'; readonly text: string }
   | { readonly kind: 'idle'; readonly id: number; readonly due?: number }

@@ -51,9 +51,9 @@ port.on('message', (message: ServiceMessage) => {
 })
 
 loaded.then(
-  () => {
+  (handler) => {
     isLoaded = true
-    post({ kind: 'ready' })
+    post({ kind: 'ready', takesCallback: takesCallback(handler) })
   },
   (error: unknown) => post({ kind: 'init-error', error: errorReport(error) }),
 )
@@ -74,7 +74,7 @@ async function run(handler: Handler, invocation: InvokeMessage): Promise<void> {
   try {
     const event: unknown = JSON.parse(invocation.payload)
     const context = invocationContext(settings, invocation)
-    const callback = handler.length > 2 ? newCallback() : undefined
+    const callback = takesCallback(handler) ? newCallback() : undefined
     returned = callback === undefined ? handler(event, context) : handler(event, context, callback.call)
     const result = await (callback === undefined ? returned : callback.resultOr(returned))
     post({ kind: 'response', requestId, payload: serialise(result) })
@@ -83,6 +83,10 @@ async function run(handler: Handler, invocation: InvokeMessage): Promise<void> {
   }
   // Without a promise, Lambda waits until the handler's work has ended. With one, only the current turn still finishes.
   if (isPromise(returned)) setImmediate(freeze, invocationCount)
+}
+
+function takesCallback(handler: Handler): boolean {
+  return handler.length > 2
 }
 
 /**

@@ -49,8 +49,8 @@ async function setUp(seed?: number) {
   return {
     cloud,
     client,
-    put: async (DetailType: string, Time?: Date) => {
-      const entry = { EventBusName: 'orders', Source: 'shop', DetailType, Detail: '{ "n": 1.0 }' }
+    put: async (DetailType: string, Time?: Date, Detail = '{ "n": 1.0 }') => {
+      const entry = { EventBusName: 'orders', Source: 'shop', DetailType, Detail }
       await client.send(
         new PutEventsCommand({ Entries: [{ ...entry, ...(Time !== undefined && { Time }) }] }),
       )
@@ -103,6 +103,26 @@ describe('a replay', () => {
     expect(await client.send(new DescribeArchiveCommand({ ArchiveName: 'all' }))).toMatchObject({
       EventCount: 1,
     })
+  })
+
+  it('warns once for each replay of events that have no ID of their own', async () => {
+    const { cloud, put, replay } = await setUp()
+    const metadata = { eventId: 'e1', eventType: 'Placed' }
+    await put('Placed', undefined, JSON.stringify({ metadata, data: {} }))
+    await put('Placed', undefined, JSON.stringify({ _outbox: { metadata } }))
+    await cloud.clock.advance('10m')
+    await replay({ ReplayName: 'safe' })
+    await put('Copied', undefined, JSON.stringify({ metadata, data: {} }))
+    await cloud.clock.advance('10m')
+    await replay({ ReplayName: 'copy' })
+    const EventStartTime = new Date(cloud.clock.now())
+    await put('Plain')
+    await put('Plain')
+    await cloud.clock.advance('10m')
+    await replay({ ReplayName: 'plain', EventStartTime })
+    await cloud.clock.advance('1m')
+    const warned = cloud.warnings().map((text) => /^Replay (\w+) .*plain or bare.*new `id`/.exec(text)?.[1])
+    expect(warned).toEqual(['copy', 'plain'])
   })
 
   it('sends only the events in its time range, and only to the selected rules', async () => {

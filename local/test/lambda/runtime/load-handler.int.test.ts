@@ -148,5 +148,18 @@ describe('loadHandler', () => {
     expect(await setup.invoke('later')).toBe('done')
     await expect(setup.invoke('error')).rejects.toThrow('refused')
     expect(await setup.invoke('promise')).toBe('resolved')
+    expect(setup.warnings).toEqual([])
   })
+
+  it.each([
+    ['event, context, callback', [expect.stringMatching(/Subject .*three parameters.*nodejs24\.x/)]],
+    ['event, context', []],
+  ])(
+    'runs a handler with (%s) on Node 24, and warns once if Lambda would not',
+    async (parameters, warnings) => {
+      const setup = await setUpFunction(`export const handler = async (${parameters}) => 'saved'`)
+      expect(await Promise.all([setup.invoke({}), setup.invoke({})])).toEqual(['saved', 'saved'])
+      expect(setup.warnings).toEqual(warnings)
+    },
+  )
 })
