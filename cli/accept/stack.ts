@@ -1,9 +1,10 @@
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { EventBus, Rule } from 'aws-cdk-lib/aws-events'
+import { Archive, EventBus, type IEventBus, Rule } from 'aws-cdk-lib/aws-events'
 import type { CfnEventSourceMapping, CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Schedule } from 'aws-cdk-lib/aws-scheduler'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
+import type { Construct } from 'constructs'
 import { allowEventBridge } from '../../lib/cdk/bus.js'
 import { encryptedQueue } from '../../lib/cdk/queue.js'
 import { OUTBOX_INDEX } from '../../lib/cdk/table/table.js'
@@ -35,7 +36,7 @@ export function addAcceptanceResources(stack: Stack): void {
   addOutputs(stack, { Arrivals: arrivals.queueUrl, Region: stack.region, StackName: stack.stackName })
   for (const outbox of [main, blocked, broken]) {
     outbox.grantWrite(writer.grantPrincipal)
-    copyEvents(outbox, arrivals)
+    copyEvents(outbox, outbox.eventBus, arrivals)
     describeOutbox(outbox)
   }
   // This table has no policy, so only the denials of `grantWrite` can stop the writer there.
@@ -45,6 +46,7 @@ export function addAcceptanceResources(stack: Stack): void {
   addStoppedConsumer(stack, broken)
   addDisconnectedConsumer(stack, broken)
   addNeighbour(stack, main, blocked)
+  addArchivedBus(stack)
   addOutputs(stack, { PurgedQueue: new Queue(stack, 'Purged', encryptedQueue(undefined)).queueUrl })
   main.grantOperate(probeFunction(stack, 'Operator'))
   probeFunction(stack, 'Relay', main.relayFunction.role)
@@ -190,10 +192,23 @@ function addNeighbour(stack: Stack, main: TransactionalOutbox, blocked: Transact
   addOutputs(stack, { IdleArn: idle.queueArn })
 }
 
-/** Copies the outbox's events to a queue, where the checks can see exactly what came out of the bus. */
-function copyEvents(outbox: TransactionalOutbox, queue: Queue): void {
-  const rule = new Rule(outbox, 'Copy', {
-    eventBus: outbox.eventBus,
+/** A bus with EventBridge's own archive. It has no outbox, so a replay disturbs no other check. */
+function addArchivedBus(stack: Stack): void {
+  const bus = new EventBus(stack, 'ReplayBus', { eventBusName: `${stack.stackName}-replay` })
+  const { archiveArn } = new Archive(stack, 'ReplayArchive', {
+    archiveName: stack.stackName,
+    sourceEventBus: bus,
+    eventPattern: { source: [SOURCE] },
+  })
+  const queue = new Queue(stack, 'ReplayQueue', encryptedQueue(undefined))
+  copyEvents(bus, bus, queue)
+  addOutputs(stack, { ReplayBus: bus.eventBusArn, ReplayArchive: archiveArn, ReplayQueue: queue.queueUrl })
+}
+
+/** Copies a bus's events to a queue, where the checks can see exactly what came out of the bus. */
+function copyEvents(scope: Construct, eventBus: IEventBus, queue: Queue): void {
+  const rule = new Rule(scope, 'Copy', {
+    eventBus,
     eventPattern: { source: [SOURCE] },
     targets: [{ bind: () => ({ arn: queue.queueArn, targetResource: queue }) }],
   })

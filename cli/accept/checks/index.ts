@@ -1,6 +1,7 @@
 import type { Check } from '../check.js'
 import { ALARM_CHECKS } from './alarms.js'
 import { BUS_CHECKS } from './bus.js'
+import { BUS_REPLAY_ID } from './bus-replay.js'
 import { TRANSACTION_CONFLICTS, TRANSACTION_TOKEN } from './conflicts.js'
 import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
@@ -29,6 +30,7 @@ export const CHECKS: readonly Check[] = [
   ...RECOVERY_CHECKS,
   ...PERMISSION_CHECKS,
   ...BUS_CHECKS,
+  BUS_REPLAY_ID,
   ...ALARM_CHECKS,
   ...CONSUMER_ALARM_CHECKS,
   PURGE_METRIC,
