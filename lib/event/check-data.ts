@@ -37,7 +37,7 @@ export function checkJsonValue(
   let bytes = 0
   visit(value)
   const typed = bytes > maxBytes ? undefined : firstTypedField(textFields, value, schema)
-  if (typed !== undefined) throw refuse(instanceFix(classOf(typed.instance)), typed.keys)
+  if (typed !== undefined) throw refuse(schemaFix(typed.instance), typed.keys)
   return bytes
 
   function visit(current: unknown): void {
@@ -92,7 +92,11 @@ export function checkJsonValue(
   function visitInstance(instance: object): void {
     const text = textOf(instance)
     if (text === undefined)
-      throw refuse(types.isDate(instance) ? 'an invalid Date' : instanceFix(classOf(instance)))
+      throw refuse(
+        types.isDate(instance)
+          ? 'an invalid Date'
+          : `an instance of ${classOf(instance)}; turn it into a plain value`,
+      )
     bytes += text.length
     textFields.push({ keys: [...keys], instance, text })
   }
@@ -102,9 +106,12 @@ export function checkJsonValue(
   }
 }
 
-function instanceFix(className: string): string {
-  const how = className === 'Date' ? ' with `toISOString()`' : ''
-  return `an instance of ${className}; turn it into a plain value${how}`
+/** Passing text would not be enough here, because the schema refuses it or converts it again. */
+function schemaFix(instance: object): string {
+  const [schema, text] = types.isDate(instance)
+    ? ['z.iso.datetime()', '`date.toISOString()`']
+    : ['z.string()', 'text']
+  return `an instance of ${classOf(instance)} from its schema. Give the field a schema for text, such as \`${schema}\`, and pass ${text}`
 }
 
 /** Returns the name of the value's class. It never returns any of the instance's data. */
@@ -166,10 +173,13 @@ export function validateData<Schema extends StandardSchemaV1>(
   if (result instanceof Promise) {
     // Nothing awaits this promise, so an unhandled rejection would crash the process.
     result.catch(() => undefined)
+    const fix =
+      schema['~standard'].vendor === 'yup'
+        ? 'Yup always returns one. Use a schema from zod, valibot or arktype'
+        : 'run checks that need I/O before you create the event. zod also returns a promise when a transform throws'
     throw new OutboxError(
       'INVALID_EVENT',
-      `Expected the schema of event \`${eventType}\` to validate synchronously, got a promise: run checks ` +
-        'that need I/O before you create the event. zod also returns a promise when a transform throws',
+      `Expected the schema of event \`${eventType}\` to validate synchronously, got a promise: ${fix}`,
       { path: 'schema', eventType },
     )
   }

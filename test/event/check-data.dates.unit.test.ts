@@ -73,6 +73,24 @@ it.each<[string, StandardSchemaV1]>([
   })
 })
 
+it.each([
+  ['z.date', z.date(), at],
+  ['z.coerce.date', z.coerce.date(), at],
+  ['z.coerce.date, given text', z.coerce.date(), at.toISOString()],
+])('the error for %s blames the schema, and names one that works', (_, field, value) => {
+  expect(thrownBy(() => published(z.object({ at: field }), { at: value })).message).toMatch(
+    /got an instance of Date from its schema.*`z\.iso\.datetime\(\)`/,
+  )
+  expect(published(z.object({ at: z.iso.datetime() }), { at: at.toISOString() })).toBe(JSON.stringify({ at }))
+})
+
+it('the error for a schema that makes a URL from text blames the schema too', () => {
+  const schema = z.object({ link: z.string().transform((text) => new URL(text)) })
+  expect(thrownBy(() => published(schema, { link: 'https://example.com' })).message).toMatch(
+    /got an instance of URL from its schema.*`z\.string\(\)`/,
+  )
+})
+
 it('`denyFields` does not look inside a value that is published as text', () => {
   class OrderId {
     self = this

@@ -325,4 +325,13 @@ describe('a schema that validates asynchronously', () => {
       'Expected the schema of event `Slow` to validate synchronously, got a promise: run checks that need I/O before you create the event. zod also returns a promise when a transform throws',
     )
   })
+
+  it('is blamed on its library if that is Yup, whose every result is a promise', () => {
+    const { '~standard': standard } = schemaThat(async () => ({ value: {} }))
+    const schema = { '~standard': { ...standard, vendor: 'yup' } }
+    const placed = defineEvent('Placed', { version: 1, aggregateType: 'Order', schema })
+    expect(thrownBy(() => placed.create({ aggregateId: '1', data: {} })).message).toBe(
+      'Expected the schema of event `Placed` to validate synchronously, got a promise: Yup always returns one. Use a schema from zod, valibot or arktype',
+    )
+  })
 })
