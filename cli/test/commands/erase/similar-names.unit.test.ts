@@ -57,6 +57,12 @@ it.each([
   expect(names.found).toEqual(ids.map(customer))
 })
 
+it("does not suggest someone who has only the first word of a listed name's ID", () => {
+  const names = new SimilarNames(aggregateArgument('Customer/Jane Doe;Customer/John Roe'))
+  for (const id of ['Jane', 'Jane Doe', 'John']) names.note(customer(id))
+  expect(names.found).toEqual([customer('Jane Doe')])
+})
+
 it('finds the rows of a long list with a few dozen queries for each name', async () => {
   const { source, outbox, table } = setUpDeadLetters([])
   const pk = 'OUTBOX#Customer#19'
