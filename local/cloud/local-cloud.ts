@@ -1,5 +1,6 @@
 import { ResourceIndex, type RunningResource, resourceName } from './assembly/deployed-stack.js'
 import type { ResourceChange } from './assembly/deployment.js'
+import type { AlarmRegistry } from './cloudwatch/alarm-registry.js'
 import { LocalCloudError } from './core/errors.js'
 import type { InvocationResult } from './core/resource-provider.js'
 import { Shutdown } from './core/shutdown.js'
@@ -50,6 +51,8 @@ export class LocalCloud extends CloudSpies {
   readonly seed: number
   /** Injects throttling, outages, lost responses and crashes. */
   readonly faults: Faults
+  /** For `outbox local`, which must read them without a call that a fault could meet. @internal */
+  readonly alarms: Pick<AlarmRegistry, 'all' | 'statusOf'>
   readonly #running: RunningCloud
   readonly #shutdown: Shutdown
   readonly #resources: ResourceIndex
@@ -64,6 +67,7 @@ export class LocalCloud extends CloudSpies {
     this.policies = policies
     this.clock = clock
     this.seed = running.seed
+    this.alarms = running.alarms
     this.clientConfig = { endpoint, region, credentials: keys.of({ kind: 'user', name: 'user' }) }
     this.#running = running
     this.#shutdown = shutdown

@@ -69,6 +69,7 @@ export interface RunningCloud {
   readonly clock: VirtualClock
   readonly seed: number
   readonly metrics: MetricStore
+  readonly alarms: AlarmRegistry
   readonly dynamodb: DynamoDbService
   readonly replaceCode: (choose: (folder: string) => string) => readonly string[]
   readonly kill: (functionName: string, environmentId?: string) => Promise<void>
@@ -293,6 +294,7 @@ export async function startLocalCloud(
     clock,
     seed,
     metrics: metrics.store,
+    alarms,
     dynamodb,
     replaceCode: lambda.replaceCode,
     kill: (functionName, environmentId) => lambda.kill(functionName, environmentId),

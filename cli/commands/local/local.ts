@@ -4,6 +4,7 @@ import type { RunningConsole } from '../../console/start-console.js'
 import { untilInterrupted } from '../interrupt.js'
 import { registerRunningCloud } from '../running-cloud.js'
 import type { Terminal } from '../terminal.js'
+import { printAlarms } from './alarm-lines.js'
 import type { LocalOptions } from './options.js'
 import { newAddressLines, type Overview, overview, overviewLines, watchLines } from './overview.js'
 
@@ -73,7 +74,6 @@ async function runCloud(
   try {
     // Start the console before injecting faults, because they are not meant for its start-up requests.
     page = await consoleOf(cloud, options, terminal)
-    const { printAlarms } = await import('./alarm-lines.js')
     for (const fault of options.fault) cloud.faults.inject(fault)
     unregister = await tryRegister(options.assembly, cloud, terminal)
     if (!json) alarms = printAlarms(cloud, terminal.out, stopping.signal)

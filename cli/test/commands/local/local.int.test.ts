@@ -91,8 +91,10 @@ async function writeShopAssembly(): Promise<string> {
 
 describe('outbox local', () => {
   it('prints its resources, events and alarms until Ctrl-C, and leaves no process behind', async () => {
+    // The alarms' lines must neither meet a fault nor use it up.
+    const fault = ['--fault', 'cloudwatch:DescribeAlarms throttle']
     const assembly = await writeShopAssembly()
-    const running = startCli('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b')
+    const running = startCli('local', '--assembly', assembly, '--stand-in', 'import:Rate=a=b', ...fault)
     await running.line('Running. Ctrl-C ends it.')
     const text = running.lines.join('\n')
     expect(text).toMatch(/^warning {2}Skipped .*Alien/m)
