@@ -109,7 +109,7 @@ function credentialsProblem(name: string, message: string): string | undefined {
     return `No credentials were found: sign in, for example with \`${login}\`, or use --profile`
   if (!isProvider) return undefined
   return message.includes('multi-factor')
-    ? 'The role needs an MFA code, which this command cannot ask for: use temporary keys, or a credential_process that asks'
+    ? 'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`'
     : collapseSpaces(message)
 }
 

@@ -1,7 +1,7 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { outboxCommand } from '../../printed-command.js'
+import { awsCommand, outboxCommand } from '../../printed-command.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -31,6 +31,7 @@ export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, '
 
 /** An alarm's command ends with `--stack`, which can be a placeholder, and lacks flags such as `--region`. */
 function retargetCommand(quoted: string): string {
+  if (quoted.startsWith('`aws ')) return `\`${awsCommand(quoted.slice('`aws '.length, -1))}\``
   const words = /^`npx outbox (.+?) --stack[ =]/.exec(quoted)?.[1]
   return words === undefined ? quoted : `\`npx ${outboxCommand(words)}\``
 }

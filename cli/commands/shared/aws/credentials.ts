@@ -35,11 +35,14 @@ export async function resolveCredentials(
     const hasNoCredentials = String(error).includes(`resolve credentials using profile: [${profile}]`)
     if (!hasNoCredentials) throw failure(errorLine(error, {}))
   }
-  const exists = Object.hasOwn(await parseKnownFiles({}), profile)
+  const profiles = await parseKnownFiles({})
+  const exists = Object.hasOwn(profiles, profile)
+  if (profiles[profile]?.['role_arn'] !== undefined)
+    throw failure('It has a role_arn, but no credentials to assume it with: set source_profile')
   const unusable = failure(
     exists
       ? 'It has no credentials: add them, or choose another profile'
-      : 'It is not in your AWS config or credentials file: check its spelling',
+      : 'It is not in your AWS config or credentials file: check its spelling, and that its name has no spaces or brackets',
   )
   // A container may have a role, and an AWS_PROFILE without any file.
   if (!exists && settings.profile !== undefined) throw unusable

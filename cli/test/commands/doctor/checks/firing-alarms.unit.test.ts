@@ -2,6 +2,7 @@ import type { MetricAlarm } from '@aws-sdk/client-cloudwatch'
 import { expect, it } from 'vitest'
 import { firingAlarms } from '../../../../commands/doctor/checks/firing-alarms.js'
 import type { DoctorContext } from '../../../../commands/doctor/context.js'
+import { withCommandTarget } from '../../../../commands/printed-command.js'
 import { Alarms } from '../../../../commands/shared/aws/alarms.js'
 
 const alarm = (owner: string, anchor: string, command: string, more: MetricAlarm = {}): MetricAlarm => ({
@@ -43,4 +44,15 @@ it("warns about each firing alarm of the outbox and its consumers, and about nob
     about('Standalone-consumer-crashing', /^`aws logs tail L`.*#consumer-crashing$/),
     about('WithoutRule-consumer-stalled', /#consumer-stalled$/),
   ])
+})
+
+it('repeats --profile in the command that reads the log', async () => {
+  const context = {
+    outbox: { name: 'Orders', stack: 'Shop', environment: {} },
+    options: {},
+    alarms: async () => new Alarms([alarm('Orders', 'relay-errors', 'doctor --stack Shop')], []),
+    consumers: async () => ({}),
+  }
+  const answers = await withCommandTarget({ profile: 'live' }, () => firingAlarms.run(context as never))
+  expect(answers).toMatchObject([{ mend: expect.stringContaining('`aws logs tail L --profile live`') }])
 })

@@ -67,6 +67,7 @@ async function setUp() {
     'profile locked': `${helper} --password=hunter2`,
     'profile mfa': 'role_arn = arn:aws:iam::1:role/r\nsource_profile = live\nmfa_serial = phone',
     'profile role': 'role_arn = arn:aws:iam::1:role/r\nsource_profile = vault\nregion = eu-west-1',
+    'profile sourceless': 'role_arn = arn:aws:iam::1:role/r',
     'profile bare': 'region = eu-west-1',
   }
   const config = Object.entries(profiles).map(([name, lines]) => `[${name}]\n${lines}\n`)
@@ -123,11 +124,15 @@ it('a long command renews credentials that have expired', async () => {
 })
 
 it.each([
-  ['lvie', 'It is not in your AWS config or credentials file: check its spelling'],
+  [
+    'lvie',
+    'It is not in your AWS config or credentials file: check its spelling, and that its name has no spaces or brackets',
+  ],
+  ['sourceless', 'It has a role_arn, but no credentials to assume it with: set source_profile'],
   ['locked', 'The credential_process failed: run that program yourself to see why'],
   [
     'mfa',
-    'The role needs an MFA code, which this command cannot ask for: use temporary keys, or a credential_process that asks',
+    'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`',
   ],
 ])("names the profile %s and why it fails, and does not use the machine's role", async (name, cause) => {
   const { callers } = await setUp()
