@@ -18,7 +18,7 @@ const GROUPS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'Check delivery, and send events again:': {
     redrive: 'Retry dead letters',
     verify: 'Check that every consumer has every event',
-    recover: 'Bring back undelivered events, and what a deployment left',
+    recover: 'Bring back what missed a queue, or what a deployment left',
     replay: 'Send delivered events again',
     orphans: 'List, send or drop dead letters without a row',
   },
@@ -38,8 +38,8 @@ const ADVICE = `
 Which command sends an event again?
   It failed, and is a dead letter                        redrive
   It was published, but a consumer missed it             verify --resend
-  It is undelivered, or a deployment left it behind      recover
-  A new or fixed consumer needs past events              replay
+  It is in a consumer's undelivered or former queue      recover
+  A consumer needs past events that it has not handled   replay
   It is in the dead-letter queue, but its row is gone    orphans send
 
 Examples:

@@ -119,7 +119,7 @@ function logClassWarnings(fn: LambdaFunction, loss: string): Warning[] {
   return [
     {
       id: 'logClassDropsMetrics',
-      text: `The function at '${fn.node.path}' has a log group ${has}. CloudWatch extracts metrics only from the class STANDARD. ${loss} Use that class. If an aspect sets it, make the aspect skip this group. A deployed group must be replaced: docs/deploying.md#log-classes`,
+      text: `The function at '${fn.node.path}' has a log group ${has}. CloudWatch extracts metrics only from the class STANDARD. ${loss} Use STANDARD. If an aspect sets it, make the aspect skip this group. A deployed group must be replaced: docs/deploying.md#log-classes`,
     },
   ]
 }

@@ -75,7 +75,10 @@ function failureOf(plan: Plan, module: string, { out, check, force }: ContractsO
   if (broken.length > 0 && force !== true)
     return `Nothing was written, because the changes would break existing consumers: ${names}. ${raise}, or overwrite it with --force.`
   if (check !== true || plan.files.every(({ state }) => state === 'unchanged')) return undefined
-  return `Out of date. Run \`outbox contracts ${shellWord(module)} --out ${shellWord(out)}\` and commit what it writes. Keep formatters such as Prettier out of that folder, because this check compares the text.`
+  const formatters = plan.files.some(({ state }) => state === 'outdated')
+    ? ' Keep formatters such as Prettier out of that folder, because this check compares the text.'
+    : ''
+  return `Out of date. Run \`outbox contracts ${shellWord(module)} --out ${shellWord(out)}\` and commit what it writes.${formatters}`
 }
 
 /** The `--json` output. */
