@@ -6,7 +6,7 @@ import { ifUncaught } from '../util/uncaught.js'
 import type { Handled } from './inbox/transactional-inbox.js'
 import { errorText } from './message/error-text.js'
 import { isInProgress, reasonOf } from './message/handler-errors.js'
-import type { Metadata } from './message/message.js'
+import type { DifferingTypes, Metadata } from './message/message.js'
 import type { ConsumedEvent } from './message/subscription.js'
 
 /** What is known about the message that is being reported. */
@@ -83,11 +83,11 @@ export class ConsumerReport {
   }
 
   /** It warns of every such message, because this line may be all that is left of one that is skipped. */
-  typesDiffer(envelopeType: string, metadataType: string, of: About): void {
+  typesDiffer({ inEnvelope, inMetadata, eventId }: DifferingTypes, messageId: string | undefined): void {
     this.#telemetry.warn(
-      `An event has the type \`${envelopeType}\` in its envelope, but \`${metadataType}\` in its metadata. ` +
-        'If it was not handled as you meant, see docs/sources.md#define-a-plain-event',
-      { ...logged(of), eventType: envelopeType },
+      `An event has the type \`${inEnvelope}\` in its envelope, but \`${inMetadata}\` in its metadata. ` +
+        'It may be renamed, or a copy: docs/sources.md#define-a-plain-event says how each is handled',
+      { messageId, eventId, eventType: inMetadata },
     )
   }
 

@@ -61,6 +61,13 @@ export interface Metadata {
 
 type Members = Readonly<Record<string, unknown>>
 
+export interface DifferingTypes {
+  readonly inEnvelope: string
+  readonly inMetadata: string
+  /** The metadata's, if it is valid. */
+  readonly eventId?: string
+}
+
 /** What a consumer knows about the types of its events. */
 export interface Reader {
   /** Finds a type's definition, which may allow events without metadata. */
@@ -68,7 +75,7 @@ export interface Reader {
   /** Whether a handler takes the types that have no definition. */
   readonly handlesAnyType?: boolean
   /** Called if the envelope's type is not the one in its metadata, whatever then becomes of the event. */
-  readonly onTypesDiffer?: (envelopeType: string, metadataType: string) => void
+  readonly onTypesDiffer?: (types: DifferingTypes) => void
 }
 
 /** Says which aggregate an event without metadata of its own belongs to. */
@@ -81,7 +88,7 @@ interface PlainDefinition extends Pick<ConsumedDefinition, 'type' | 'aggregateTy
 const ID_MAX_CHARACTERS = 512
 
 const isText = (value: unknown): value is string => typeof value === 'string' && value !== ''
-const isId = (value: unknown): boolean => isText(value) && String(value).length <= ID_MAX_CHARACTERS
+const isId = (value: unknown): value is string => isText(value) && value.length <= ID_MAX_CHARACTERS
 const isCount =
   (from: number) =>
   (value: unknown): boolean =>
@@ -158,9 +165,14 @@ export function readMessage(body: unknown, reader: Reader = {}): Message {
 /** The definition of an event that has no metadata of its own. Undefined if the event must be read by its metadata. */
 function findPlainDefinition(envelope: Members, reader: Reader): PlainDefinition | undefined {
   const type = String(envelope['detail-type'])
-  const { eventType, aggregateType, aggregateId } = metadataIn(envelope['detail'])
+  const { eventId, eventType, aggregateType, aggregateId } = metadataIn(envelope['detail'])
   if (eventType === type) return undefined
-  if (isText(eventType)) reader.onTypesDiffer?.(type, eventType)
+  if (isText(eventType))
+    reader.onTypesDiffer?.({
+      inEnvelope: type,
+      inMetadata: eventType,
+      eventId: isId(eventId) ? eventId : undefined,
+    })
   const isCopy = hasCopiedMetadata(envelope)
   const definition = reader.definitionOf?.(type)
   if (definition !== undefined)
@@ -214,7 +226,7 @@ function readWithoutMetadata(envelope: Members, definition: PlainDefinition): Me
   const { [FLAT_FIELD]: _, ...data } = detail
   return {
     metadata: minimalMetadata({
-      eventId: String(id),
+      eventId: id,
       eventType,
       aggregateType,
       aggregateId: aggregateIdIn(data),

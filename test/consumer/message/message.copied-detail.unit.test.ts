@@ -78,7 +78,9 @@ describe.each([
       const handler = createConsumer({ events: [on(placed, () => {})], onUnknown: 'ignore' })
       expect(await handler(sqsEvent([envelope]))).toEqual({ batchItemFailures: [] })
       return (
-        output().match(/"WARN".*`Packed` in its envelope, but `Placed` in its metadata.*"messageId"/g) ?? []
+        output().match(
+          /"WARN".*`Packed` in its envelope, but `Placed` in its metadata.*"messageId".*"eventId"/g,
+        ) ?? []
       )
     }
 
