@@ -206,9 +206,13 @@ describe('the alarms', () => {
     it('has the log, and the replay with its conditions', () => {
       const text = deployedDescription()
       expect(text).toMatch(
-        /logs tail.*with an inbox.*`inbox\.ttl`.*replay --to <consumer> --subscribed --since <time> --dry-run --stack S+ --outbox/,
+        /logs tail.*with an inbox.*`inbox\.ttl`.*replay --to <consumer> --subscribed --since <before their creation> --dry-run --stack S+ --outbox/,
       )
       expect(text.length).toBeLessThanOrEqual(1_024)
+    })
+
+    it('has the replay if the app has given the log group a short name', () => {
+      expect(deployedDescription('/shop/verifier')).toContain('outbox replay')
     })
 
     it('keeps the log if nothing else fits', () => {

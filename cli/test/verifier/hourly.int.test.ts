@@ -278,7 +278,7 @@ describe('a page that is answered late', () => {
     expect(StateValue).toBe('OK')
     expect(readLog()).toContain(`Mail missed ${eventId}`)
     const [, words = ''] = /outbox (replay .+?)`/.exec(AlarmDescription) ?? []
-    const replay = words.replace('<consumer>', 'Mail').replace('<time>', handled.occurredAt)
+    const replay = words.replace('<consumer>', 'Mail').replace('<before their creation>', handled.occurredAt)
     expect((await paste(replay)).out).toMatch(/Sent +1\nall +1\n/)
     expect(await paste(replay.replace('--dry-run', '--yes'))).toMatchObject({ code: 0 })
     await runVerifier(cloud)

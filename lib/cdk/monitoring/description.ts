@@ -79,11 +79,10 @@ function longestName(group: string, fn: LambdaFunction): number {
   const logicalId = member(finalProperty(fn, 'loggingConfig.logGroup'), 'Ref')
   // `outboxFunction` creates this one.
   const own = fn.node.scope?.node.tryFindChild(`${fn.node.id}Logs`)?.node.defaultChild
-  const isGenerated =
-    own instanceof CfnLogGroup &&
-    fn.stack.resolve(own.logicalId) === logicalId &&
-    finalProperty(own, 'logGroupName') === undefined
-  return isGenerated ? String(logicalId).length + GENERATED_CHARACTERS : LONGEST_LOG_GROUP
+  if (!(own instanceof CfnLogGroup) || fn.stack.resolve(own.logicalId) !== logicalId) return LONGEST_LOG_GROUP
+  const name = finalProperty(own, 'logGroupName')
+  if (name === undefined) return String(logicalId).length + GENERATED_CHARACTERS
+  return typeof name === 'string' ? name.length : LONGEST_LOG_GROUP
 }
 
 /** Plain text only, because a reference to the outbox's stack could need an export. The commands search nested stacks. */

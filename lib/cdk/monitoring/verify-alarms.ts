@@ -49,7 +49,8 @@ export function verifyAlarms(
       meaning: `${check} found events that a consumer has missed. Its log names them, and has the command that sends them.`,
       // The alarm stays on through failed runs, so the last run that names the events can be days old.
       logSince: '3d',
-      lastStep: (target) => (archiveBucket ? `${startRun} ${adviseReplay(target)}` : startRun),
+      lastStep: (target) =>
+        `${startRun} It also ends, unrepaired, when the events get too old.${archiveBucket ? ` ${adviseReplay(target)}` : ''}`,
       metric: metric(VERIFY_METRIC.missing),
       missing: TreatMissingData.IGNORE,
     },
@@ -77,5 +78,5 @@ export function verifyAlarms(
 
 /** It has no `npx`, because `doctor` would then advise this replay while the alarm is still on. */
 function adviseReplay({ flags }: CommandTarget): string {
-  return `It also ends when the events get too old. For a consumer with an inbox, and within \`inbox.ttl\`, then use \`outbox replay --to <consumer> --subscribed --since <time> --dry-run ${flags}\`.`
+  return `For a consumer with an inbox, this works until \`inbox.ttl\`: \`outbox replay --to <consumer> --subscribed --since <before their creation> --dry-run ${flags}\`.`
 }
