@@ -8,6 +8,9 @@ import { Terminal } from './terminal.js'
 /** Commands that keep running until Ctrl-C. */
 const LONG_RUNNING = /^npx (outbox|tsx bin\/outbox\.ts) local\b/
 
+/** npm 12 prints the command that it runs, and warns of the settings that it does not know. */
+const NPM_REMARK = /^npm (notice run|warn Unknown \w+ config) .*\n/gm
+
 /** `npm ci` is not needed, because the dependencies are installed. The other commands need an AWS account. */
 const SKIPPED = /^npm ci$|^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
@@ -36,7 +39,7 @@ export async function followPage(path: string, folder: string): Promise<void> {
         first.start(typed)
         second.folder = first.folder
         printed = undefined
-      } else printed += await (first.isRunning ? second : first).run(typed)
+      } else printed += (await (first.isRunning ? second : first).run(typed)).replaceAll(NPM_REMARK, '')
     }
   }
 
