@@ -15,7 +15,7 @@ import { assertAsDeployed, deploymentWarnings } from './setup/as-deployed.js'
 import type { PlainConsumerOptions } from './setup/consumer-options.js'
 import { type ConsumerDefinition, isConsumerDefinition } from './setup/define-consumer.js'
 import type { ConsumerHandlerOptions, ConsumerHandlers } from './setup/definition-handlers.js'
-import { type ConsumerSetup, consumerSetup } from './setup/definition-options.js'
+import { type ConsumerSetup, consumerSetup } from './setup/definition-settings.js'
 import { consumerName, reportsItemFailures, retrySettings } from './setup/read-environment.js'
 
 /** A Lambda handler that an SQS queue or EventBridge can invoke. */

@@ -3,7 +3,7 @@
 import { ENVIRONMENT, isInLambda } from '../../environment.js'
 import { OutboxError } from '../../errors.js'
 import { type ConsumerDefinition, orderedAggregateType } from './define-consumer.js'
-import type { ConsumerSetup } from './definition-options.js'
+import type { ConsumerSetup } from './definition-settings.js'
 import type { Environment } from './read-environment.js'
 import { unreachableHandlerWarnings } from './subscribed.js'
 

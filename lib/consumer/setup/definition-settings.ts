@@ -6,7 +6,7 @@ import { isObject } from '../../util/guards.js'
 import { warnOnce } from '../../util/warn-once.js'
 import { deliveryOf, withDelivery } from '../message/delivery.js'
 import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
-import { assertConsumerOptions } from './check-options.js'
+import { assertConsumerOptions } from './older-form.js'
 import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
 import {
   type ConsumerDefinition,
