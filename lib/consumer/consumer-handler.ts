@@ -2,26 +2,25 @@
 
 import { invalidOption } from '../errors.js'
 import type { ConsumedDefinition } from '../event/define-event.js'
-import { systemClock } from '../util/clock.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import { ConsumerReport } from './consumer-report.js'
 import type { RetryStateStore } from './inbox/retry-state-store.js'
 import { type QueueOf, sqsQueues } from './message/consumer-queue.js'
 import type { LambdaContext } from './message/delivery.js'
 import { BatchFailer } from './message/fail-batch.js'
-import { Interpreter, type InterpreterOptions } from './message/interpreter.js'
+import { Interpreter } from './message/interpreter.js'
 import type { BatchResponse } from './message/message.js'
 import { assertAsDeployed, deploymentWarnings } from './setup/as-deployed.js'
-import type { PlainConsumerOptions } from './setup/consumer-options.js'
+import type { ConsumerOptions, PlainConsumerOptions } from './setup/consumer-options.js'
+import type { ConsumerSettings } from './setup/consumer-settings.js'
 import { type ConsumerDefinition, isConsumerDefinition } from './setup/define-consumer.js'
 import type { ConsumerHandlerOptions, ConsumerHandlers } from './setup/definition-handlers.js'
-import { type ConsumerSetup, consumerSetup } from './setup/definition-settings.js'
+import { definitionSettings } from './setup/definition-settings.js'
+import { olderFormSettings } from './setup/older-form.js'
 import { consumerName, reportsItemFailures, retrySettings } from './setup/read-environment.js'
 
 /** A Lambda handler that an SQS queue or EventBridge can invoke. */
 export type ConsumerHandler = (event: unknown, context?: LambdaContext) => Promise<BatchResponse>
-
-const DEFAULT_CONCURRENCY = 10
 
 /** The parts that depend on the kind of inbox. Those that are loaded on demand come later. */
 type OwnParts = Omit<ConsumerParts, 'report' | 'retry' | 'batchFailer' | 'outsideEffects'> & {
@@ -55,17 +54,28 @@ export function createConsumerWithoutInbox(
   if (isConsumerDefinition(consumer)) {
     if (consumer.effects !== 'repeatable') throw invalidOption('effects', `be 'repeatable': ${fix}`)
   } else if (consumer?.inbox !== undefined) throw invalidOption('inbox', `be absent: ${fix}`)
-  const options = consumerSetup(consumer, handlers, handlerOptions, process.env)
-  return consumerHandler(options, () => basicParts(options))
+  const settings = readArguments(consumer, handlers, handlerOptions)
+  return consumerHandler(settings, () => basicParts(settings))
 }
 
-/** Checks the options against the construct's, and wires the parts together. @throws OutboxError INVALID_CONFIGURATION */
+/** Reads the arguments of `createConsumer`, in either form. @throws OutboxError INVALID_CONFIGURATION */
+export function readArguments(
+  consumer: ConsumerDefinition | ConsumerOptions,
+  handlers: unknown,
+  options: ConsumerHandlerOptions | undefined,
+): ConsumerSettings {
+  return isConsumerDefinition(consumer)
+    ? definitionSettings(consumer, handlers, options, process.env)
+    : olderFormSettings(consumer)
+}
+
+/** Checks the settings against the construct's props, and wires the parts together. @throws OutboxError INVALID_CONFIGURATION */
 export function consumerHandler(
-  options: ConsumerSetup,
+  settings: ConsumerSettings,
   partsOf: (name: string, queueOf: QueueOf) => OwnParts,
 ): ConsumerHandler {
-  assertAsDeployed(options, process.env)
-  const name = consumerName(options, process.env)
+  assertAsDeployed(settings, process.env)
+  const name = consumerName(settings, process.env)
   const retry = retrySettings(process.env)
   const queueOf = sqsQueues()
   const { stateStore, ...own } = partsOf(name, queueOf)
@@ -78,12 +88,12 @@ export function consumerHandler(
       isOwnQueue: (arn: string) => arn === retry.queueArn,
     },
     batchFailer: new BatchFailer({
-      reportsItemFailures: (queueArn) => reportsItemFailures(options, process.env, queueArn),
-      hasInbox: options.inbox !== undefined,
+      reportsItemFailures: (queueArn) => reportsItemFailures(settings, process.env, queueArn),
+      hasInbox: settings.inbox !== undefined,
     }),
   }
   const queueUrl = retry?.queueUrl ?? parts.hold?.queueUrl
-  const consumer = loadConsumer(name, queueUrl?.split('/').at(-1), parts, options)
+  const consumer = loadConsumer(name, queueUrl?.split('/').at(-1), parts, settings)
   // If loading fails, each invocation throws the error.
   consumer.catch(() => undefined)
   return async (event, context) => (await consumer).handle(event, context)
@@ -97,48 +107,31 @@ async function loadConsumer(
   serviceName: string,
   queueName: string | undefined,
   { loadOutsideEffects, ...parts }: OwnParts & Pick<ConsumerParts, 'retry' | 'batchFailer'>,
-  options: ConsumerSetup,
+  settings: ConsumerSettings,
 ): Promise<Consumer> {
   const { PowertoolsSink } = await import('../telemetry/powertools-sink.js')
   const ofQueue = queueName === undefined ? undefined : new PowertoolsSink({ serviceName: queueName })
   const telemetry = new PowertoolsSink({ serviceName })
-  for (const warning of deploymentWarnings(options, process.env)) telemetry.warn(warning, {})
-  const report = new ConsumerReport(telemetry, options.onError, {
+  for (const warning of deploymentWarnings(settings, process.env)) telemetry.warn(warning, {})
+  const report = new ConsumerReport(telemetry, settings.onError, {
     queueTelemetry: ofQueue,
-    logErrorMessages: options.logErrorMessages,
+    logErrorMessages: settings.logErrorMessages,
   })
   return new Consumer({ ...parts, report, outsideEffects: await loadOutsideEffects?.() })
 }
 
 /** The parts that every consumer has. */
-export function basicParts(options: ConsumerSetup): Omit<OwnParts, 'hold' | 'inbox' | 'loadOutsideEffects'> {
-  const { events, contextSigner, clock = systemClock, random = Math.random } = options
+export function basicParts(
+  settings: ConsumerSettings,
+): Omit<OwnParts, 'hold' | 'inbox' | 'loadOutsideEffects'> {
+  const { clock, random, concurrency, getsAllEvents, contextSigner, tracing } = settings
   return {
     clock,
     random,
-    interpreter: new Interpreter({
-      subscriptions: events,
-      onUnknown: unknownTypes(options),
-      isOnUnknownChosen: options.onUnknown !== undefined,
-      onReplay: options.onReplay ?? 'handle',
-      contextSigner,
-      onGuessedTransform: options.definition === undefined ? 'warn' : 'fail',
-    }),
-    concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
-    getsAllEvents: options.allEventsOf !== undefined,
+    interpreter: new Interpreter(settings),
+    concurrency,
+    getsAllEvents,
     verifiesContext: contextSigner !== undefined,
-    tracing: options.tracing,
+    tracing,
   }
-}
-
-function unknownTypes({
-  onUnknown,
-  allEventsOf,
-  definition,
-}: ConsumerSetup): InterpreterOptions['onUnknown'] {
-  // Validation has already rejected a handler that takes `tx` without a transactional inbox.
-  if (onUnknown !== undefined) return onUnknown as InterpreterOptions['onUnknown']
-  if (allEventsOf === undefined) return 'fail'
-  // With `allEventsOf`, types without a handler are expected. Only the older form records them as handled.
-  return definition === undefined ? 'ignore' : 'leaveForReplay'
 }

@@ -2,11 +2,12 @@ import { Consumer, type ConsumerParts } from '../consumer/consumer.js'
 import { ConsumerReport, GUESSED_TRANSFORM } from '../consumer/consumer-report.js'
 import { type ConsumerHandler, consumerParts } from '../consumer/create-consumer.js'
 import type { Metadata } from '../consumer/message/message.js'
-import { assertConsumerOptions } from '../consumer/setup/older-form.js'
 import type { ConsumerOptions } from '../consumer/setup/consumer-options.js'
+import type { ConsumerSettings } from '../consumer/setup/consumer-settings.js'
 import { type ConsumerDefinition, isConsumerDefinition } from '../consumer/setup/define-consumer.js'
 import type { ConsumerHandlerOptions, ConsumerHandlers } from '../consumer/setup/definition-handlers.js'
-import { type ConsumerSetup, consumerSetup } from '../consumer/setup/definition-settings.js'
+import { definitionSettings } from '../consumer/setup/definition-settings.js'
+import { olderFormSettings } from '../consumer/setup/older-form.js'
 import { DEFAULT_KEYS } from '../environment.js'
 import { OutboxError } from '../errors.js'
 import type { OutboxEvent } from '../event/define-event.js'
@@ -108,7 +109,7 @@ export function recordConsumer(
   const inbox = typeof consumer === 'function' ? undefined : consumer?.inbox
   const given: RecordConsumerOptions = handlersOrOptions ?? {}
   const { tableName = inbox?.tableName, keys = inbox?.keys } = given
-  return record((outbox) => optionsOf(consumer, outbox), { ...given, tableName, keys })
+  return record((outbox) => olderFormOf(consumer, outbox), { ...given, tableName, keys })
 }
 
 type OlderForm = ConsumerOptions | ((outbox: Outbox) => ConsumerOptions)
@@ -130,18 +131,18 @@ function recordDefinition(
     clock,
     random,
   }
-  const setupOf = (outbox: Outbox): ConsumerSetup => {
+  const settingsOf = (outbox: Outbox): ConsumerSettings => {
     // The handler that `createConsumer` returns takes two arguments. It is passed on, to be refused.
     const isFactory = typeof handlers === 'function' && handlers.length < 2
-    if (!isFactory) return consumerSetup(definition, handlers, handlerOptions, {})
+    if (!isFactory) return definitionSettings(definition, handlers, handlerOptions, {})
     const publishing = definition.effects === 'transaction' ? { outbox } : {}
-    return consumerSetup(definition, handlers(outbox), { ...handlerOptions, ...publishing }, {})
+    return definitionSettings(definition, handlers(outbox), { ...handlerOptions, ...publishing }, {})
   }
-  return record(setupOf, { ...options, retry: true })
+  return record(settingsOf, { ...options, retry: true })
 }
 
 function record(
-  setupOf: (outbox: Outbox) => ConsumerSetup,
+  settingsOf: (outbox: Outbox) => ConsumerSettings,
   {
     marshallOptions,
     retry = false,
@@ -158,7 +159,7 @@ function record(
     )
   const table = new RecordedTable({ tableName, keys, checksKeys: true, marshallOptions, hasInbox: true })
   const outbox = new Outbox({ source: 'recorded', ...options, tableName, keys, client: table.client })
-  const given = setupOf(outbox)
+  const given = settingsOf(outbox)
   const queue = new RecordedQueue()
   const parts = {
     ...partsInMemory(given, table),
@@ -225,34 +226,33 @@ function isMessageBody(event: unknown): event is RecordedEvent | EventBridgeEven
   return isObject(event) && ('detail' in event || 'metadata' in event)
 }
 
-function optionsOf(consumer: OlderForm, outbox: Outbox): ConsumerOptions {
+function olderFormOf(consumer: OlderForm, outbox: Outbox): ConsumerSettings {
   if (typeof consumer === 'function' && consumer.length > 1)
     throw new OutboxError(
       'INVALID_CONFIGURATION',
       'Expected `consumer` to be the options of `createConsumer`, got the handler that it returns: export the options, and pass those',
       { path: 'consumer' },
     )
-  const options = typeof consumer === 'function' ? consumer(outbox) : consumer
-  assertConsumerOptions(options)
-  if (options.inbox?.effects === 'transaction' && (options.inbox.outbox ?? outbox) !== outbox)
+  const settings = olderFormSettings(typeof consumer === 'function' ? consumer(outbox) : consumer)
+  if (settings.inbox?.effects === 'transaction' && (settings.inbox.outbox ?? outbox) !== outbox)
     throw new OutboxError(
       'INVALID_CONFIGURATION',
       "Expected `inbox.outbox` to be the recorder's outbox, got another one, which could write to a real table: use `recordConsumer((outbox) => options)`",
       { path: 'inbox.outbox' },
     )
-  return options
+  return settings
 }
 
 /** The real consumer, except for the parts that call AWS. */
-function partsInMemory(options: ConsumerSetup, table: RecordedTable): Omit<ConsumerParts, 'report'> {
-  const { inbox } = options
+function partsInMemory(settings: ConsumerSettings, table: RecordedTable): Omit<ConsumerParts, 'report'> {
+  const { inbox } = settings
   const { tableName, keys, client } = table
   const recorded = {
-    ...options,
+    ...settings,
     inbox: inbox?.effects === 'transaction' ? { ...inbox, tableName, keys, client } : undefined,
   }
   return {
-    ...consumerParts(RECORDED_CONSUMER, recorded as ConsumerSetup, {}),
+    ...consumerParts(RECORDED_CONSUMER, recorded, {}),
     outsideEffects: inbox?.effects === 'outside' ? outsideEffectsInMemory(table.failures) : undefined,
   }
 }

@@ -2,8 +2,8 @@
 
 import { ENVIRONMENT, isInLambda } from '../../environment.js'
 import { OutboxError } from '../../errors.js'
+import type { ConsumerSettings } from './consumer-settings.js'
 import { type ConsumerDefinition, orderedAggregateType } from './define-consumer.js'
-import type { ConsumerSetup } from './definition-settings.js'
 import type { Environment } from './read-environment.js'
 import { unreachableHandlerWarnings } from './subscribed.js'
 
@@ -13,8 +13,10 @@ import { unreachableHandlerWarnings } from './subscribed.js'
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the option
  */
-export function assertAsDeployed({ definition, inbox, hold }: ConsumerSetup, environment: Environment): void {
-  if (definition !== undefined) assertDefinitionAsDeployed(definition, environment)
+export function assertAsDeployed(
+  { inbox, hold }: Pick<ConsumerSettings, 'inbox' | 'hold'>,
+  environment: Environment,
+): void {
   const effects = environment[ENVIRONMENT.inboxEffects]
   if (effects !== undefined && inbox?.effects !== effects)
     throw differs(
@@ -42,7 +44,8 @@ export function assertAsDeployed({ definition, inbox, hold }: ConsumerSetup, env
     )
 }
 
-function assertDefinitionAsDeployed(definition: ConsumerDefinition, environment: Environment): void {
+/** @throws OutboxError INVALID_CONFIGURATION if the construct was given another definition */
+export function assertDefinitionAsDeployed(definition: ConsumerDefinition, environment: Environment): void {
   // A test, or a stack that was written by hand, sets only the variables that it needs.
   if (!isUnderConstruct(environment)) return
   const { name, effects, order } = definition
@@ -69,13 +72,13 @@ function isUnderConstruct(environment: Environment): boolean {
 
 /** The parts of the guarantee that this deployment lacks, although the function can run. */
 export function deploymentWarnings(
-  { definition, events }: ConsumerSetup,
+  { subscriptions, expectsRetries }: ConsumerSettings,
   environment: Environment,
 ): string[] {
   const lacksRetry = isInLambda(environment) && environment[ENVIRONMENT.retryGiveUpSeconds] === undefined
   return [
-    ...unreachableHandlerWarnings(events, environment),
-    ...(definition !== undefined && lacksRetry ? [NO_RETRIES] : []),
+    ...unreachableHandlerWarnings(subscriptions, environment),
+    ...(expectsRetries && lacksRetry ? [NO_RETRIES] : []),
   ]
 }
 

@@ -1,4 +1,4 @@
-// Translates a definition and its handlers into the options that every consumer runs on.
+// Checks a definition's handlers and options, and turns them into the consumer's settings.
 
 import { ENVIRONMENT } from '../../environment.js'
 import { invalidOption } from '../../errors.js'
@@ -6,76 +6,56 @@ import { isObject } from '../../util/guards.js'
 import { warnOnce } from '../../util/warn-once.js'
 import { deliveryOf, withDelivery } from '../message/delivery.js'
 import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
-import { assertConsumerOptions } from './older-form.js'
-import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
+import { assertDefinitionAsDeployed } from './as-deployed.js'
+import type { HoldSettings } from './consumer-options.js'
+import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
 import {
   type ConsumerDefinition,
   type ConsumerOrder,
-  isConsumerDefinition,
   OTHER_TYPES,
   orderedAggregateType,
 } from './define-consumer.js'
 import type { ConsumerHandlerOptions } from './definition-handlers.js'
 import type { Environment } from './read-environment.js'
 
-/** A consumer's options, with what only a definition can change. */
-export type ConsumerSetup = ConsumerOptions & {
-  /** Absent if the consumer was made from options alone. */
-  readonly definition?: ConsumerDefinition
-  /** @default false */
-  readonly logErrorMessages?: boolean
-}
-
 type Handler = Subscription['handler']
 
-/**
- * Reads the arguments of `createConsumer`, in either form.
- *
- * @throws OutboxError INVALID_CONFIGURATION naming the handler or the option
- */
-export function consumerSetup(
-  consumer: ConsumerDefinition | ConsumerOptions,
-  handlers: unknown,
-  options: ConsumerHandlerOptions | undefined,
-  environment: Environment,
-): ConsumerSetup {
-  if (!isConsumerDefinition(consumer)) {
-    assertConsumerOptions(consumer)
-    return consumer
-  }
-  assertHandlers(consumer, handlers)
-  assertHandlerOptions(consumer, options ?? {})
-  const { logErrorMessages = true, ...rest } = options ?? {}
-  const translated = translate(consumer, handlers, rest, environment)
-  assertConsumerOptions(translated)
-  if (rest.outbox === undefined) warnOfUnusedTransaction(consumer, handlers)
-  return { ...translated, definition: consumer, logErrorMessages }
-}
-
-function translate(
+/** @throws OutboxError INVALID_CONFIGURATION naming the handler, the option or the variable */
+export function definitionSettings(
   definition: ConsumerDefinition,
-  handlers: Readonly<Record<string, Handler>>,
-  { outbox, client, onUnknown, ...common }: ConsumerHandlerOptions,
+  handlers: unknown,
+  given: ConsumerHandlerOptions | undefined,
   environment: Environment,
-): ConsumerOptions {
+): ConsumerSettings {
+  const options = given ?? {}
+  assertHandlers(definition, handlers)
+  assertHandlerOptions(definition, options)
   const { name, events, effects, order, takesOtherTypes } = definition
-  const aggregateType = orderedAggregateType(definition)
+  const { outbox, client, onUnknown, logErrorMessages = true } = options
+  const common = commonSettings(options, effects)
+  if (outbox === undefined) warnOfUnusedTransaction(definition, handlers)
+  assertDefinitionAsDeployed(definition, environment)
   const handlerOf = (type: string): Handler => withOrderChecked(definition, handlers, type)
-  // `assertConsumerOptions` checks the combinations that this cast hides from the compiler.
+  const getsAllEvents = orderedAggregateType(definition) !== undefined
+  // An ordered consumer expects types without a handler. It never records them, so a replay reaches a later handler.
+  const skipsUnknown = onUnknown === undefined ? getsAllEvents : onUnknown === 'ignore'
   return {
     ...common,
     // The construct's `consumerName` wins, so that a deployed consumer can keep its inbox.
     name: environment[ENVIRONMENT.consumerName] ?? name,
-    events: events.map((event) => on(event, handlerOf(event.type))),
-    onUnknown: takesOtherTypes
-      ? handlerOf(OTHER_TYPES)
-      : onUnknown === 'ignore'
-        ? 'leaveForReplay'
-        : onUnknown,
-    inbox: effects === 'repeatable' ? undefined : { effects, outbox, client },
-    allEventsOf: aggregateType,
+    subscriptions: events.map((event) => on(event, handlerOf(event.type))),
+    // The type of `client` depends on `effects`, which the caller's types have checked.
+    inbox: effects === 'repeatable' ? undefined : ({ effects, outbox, client } as ConsumerSettings['inbox']),
     hold: holdOf(order),
-  } as ConsumerOptions
+    getsAllEvents,
+    onUnknown: takesOtherTypes ? handlerOf(OTHER_TYPES) : skipsUnknown ? 'leaveForReplay' : 'fail',
+    isOnUnknownChosen: onUnknown !== undefined,
+    onGuessedTransform: 'fail',
+    keepsPositions: order !== undefined,
+    writesToInboxTable: environment[ENVIRONMENT.inboxIsShared] !== undefined,
+    expectsRetries: true,
+    logErrorMessages,
+  }
 }
 
 function holdOf(order: ConsumerOrder | undefined): HoldSettings | undefined {
@@ -170,7 +150,7 @@ const OPTIONS: Readonly<Record<keyof ConsumerHandlerOptions, true>> = {
   attempts: true,
 }
 
-/** Checks the options that are not passed on as they are. */
+/** Checks the options that only a consumer with a definition has. */
 function assertHandlerOptions(
   { effects, takesOtherTypes }: ConsumerDefinition,
   options: ConsumerHandlerOptions,

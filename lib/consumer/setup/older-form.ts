@@ -1,7 +1,9 @@
+// Checks the options of a consumer without a definition, and turns them into its settings.
+
 import { invalidOption } from '../../errors.js'
-import { assertTracing } from '../../telemetry/tracing.js'
-import { isBetween, isObject } from '../../util/guards.js'
+import { isObject } from '../../util/guards.js'
 import type { ConsumerOptions } from './consumer-options.js'
+import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
 
 type Name = keyof ConsumerOptions
 
@@ -22,14 +24,34 @@ const KNOWN: Readonly<Record<Name, true>> = {
   tracing: true,
   attempts: true,
 }
-const MAX_CONCURRENCY = 100
 const NO_TRANSACTION = "take `event` only: the transaction `tx` needs `inbox: { effects: 'transaction' }`"
 
-/**
- * Checks the options at run time, including rules that the types cannot express.
- * @throws OutboxError INVALID_CONFIGURATION
- */
-export function assertConsumerOptions(options: ConsumerOptions): void {
+/** @throws OutboxError INVALID_CONFIGURATION naming the option */
+export function olderFormSettings(options: ConsumerOptions): ConsumerSettings {
+  assertOptions(options)
+  const { name, events, inbox, hold, allEventsOf, onUnknown } = options
+  const getsAllEvents = allEventsOf !== undefined
+  return {
+    ...commonSettings(options, inbox?.effects),
+    name,
+    subscriptions: events,
+    inbox,
+    hold,
+    getsAllEvents,
+    // The checks have refused a handler that takes `tx` without a transactional inbox.
+    onUnknown:
+      (onUnknown as ConsumerSettings['onUnknown'] | undefined) ?? (getsAllEvents ? 'ignore' : 'fail'),
+    isOnUnknownChosen: onUnknown !== undefined,
+    onGuessedTransform: 'warn',
+    keepsPositions: true,
+    writesToInboxTable: false,
+    expectsRetries: false,
+    logErrorMessages: false,
+  }
+}
+
+/** Checks the options at run time, including rules that the types cannot express. */
+function assertOptions(options: ConsumerOptions): void {
   if (!isObject(options)) throw invalidOption('options', 'be an object with `events`', options)
   for (const name of Object.keys(options))
     if (!Object.hasOwn(KNOWN, name))
@@ -38,38 +60,14 @@ export function assertConsumerOptions(options: ConsumerOptions): void {
         `be absent: there is no such option. The options are ${Object.keys(KNOWN).join(', ')}`,
       )
   assertEvents(options)
-  const { inbox, onUnknown, onReplay, onError, contextSigner, concurrency = 1 } = options
+  const { inbox, onUnknown } = options
   if (inbox !== undefined && inbox?.effects !== 'transaction' && inbox?.effects !== 'outside')
     throw invalidOption('inbox.effects', "be 'transaction' or 'outside'")
   if (typeof onUnknown !== 'function' && ![undefined, 'fail', 'ignore', 'leaveForReplay'].includes(onUnknown))
     throw invalidOption('onUnknown', "be 'fail', 'ignore', 'leaveForReplay' or a function", onUnknown)
   if (typeof onUnknown === 'function' && onUnknown.length > 1 && inbox?.effects !== 'transaction')
     throw invalidOption('onUnknown', NO_TRANSACTION)
-  if (onReplay !== undefined && onReplay !== 'handle' && onReplay !== 'ignore')
-    throw invalidOption('onReplay', "be 'handle' or 'ignore'", onReplay)
-  if (onError !== undefined && typeof onError !== 'function')
-    throw invalidOption('onError', 'be a function', onError)
-  if (contextSigner !== undefined && typeof contextSigner?.verify !== 'function')
-    throw invalidOption('contextSigner', 'be an object with the functions `sign` and `verify`')
-  if (!Number.isInteger(concurrency) || concurrency < 1 || concurrency > MAX_CONCURRENCY)
-    throw invalidOption('concurrency', `be a whole number from 1 to ${MAX_CONCURRENCY}`, concurrency)
-  const { reportBatchItemFailures = false } = options
-  if (typeof reportBatchItemFailures !== 'boolean')
-    throw invalidOption('reportBatchItemFailures', 'be true or false', reportBatchItemFailures)
-  assertTracing(options.tracing)
   assertHold(options)
-  assertAttempts(options)
-}
-
-function assertAttempts({ attempts, inbox }: ConsumerOptions): void {
-  if (attempts === undefined) return
-  if (inbox?.effects !== 'transaction')
-    throw invalidOption(
-      'attempts',
-      "be absent without `effects: 'transaction'`, because a second run would repeat the handler's effects",
-    )
-  if (!isBetween(attempts, 1, Number.MAX_SAFE_INTEGER))
-    throw invalidOption('attempts', 'be a whole number, 1 or more', attempts)
 }
 
 function assertEvents({ events, inbox, allEventsOf, onUnknown }: ConsumerOptions): void {

@@ -13,7 +13,8 @@ import { invalidOption, OutboxError, quoteSetting } from '../../errors.js'
 import type { InboxTable } from '../inbox/inbox-store.js'
 import type { QueueUrls } from '../message/consumer-queue.js'
 import type { RetrySchedule } from '../message/retry-schedule.js'
-import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
+import type { HoldSettings } from './consumer-options.js'
+import type { ConsumerSettings } from './consumer-settings.js'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 
@@ -21,10 +22,13 @@ export type Environment = Readonly<Record<string, string | undefined>>
 const MAX_RETRY_SECONDS = 3_600
 
 /** @throws OutboxError INVALID_CONFIGURATION naming the option or the variable */
-export function consumerName(options: ConsumerOptions, environment: Environment): string {
+export function consumerName(
+  settings: Pick<ConsumerSettings, 'name' | 'inbox'>,
+  environment: Environment,
+): string {
   // With an inbox there is no default: two consumers with one name would skip each other's events.
-  const fallback = options.inbox === undefined ? 'consumer' : undefined
-  const name = options.name ?? environment[ENVIRONMENT.consumerName] ?? fallback
+  const fallback = settings.inbox === undefined ? 'consumer' : undefined
+  const name = settings.name ?? environment[ENVIRONMENT.consumerName] ?? fallback
   if (typeof name === 'string' && CONSUMER_NAME.test(name)) return name
   throw invalidConsumerSettings(
     'name',
@@ -36,7 +40,7 @@ export function consumerName(options: ConsumerOptions, environment: Environment)
 
 /** @throws OutboxError INVALID_CONFIGURATION naming the option or the variable */
 export function inboxTable(
-  inbox: NonNullable<ConsumerOptions['inbox']>,
+  inbox: NonNullable<ConsumerSettings['inbox']>,
   environment: Environment,
 ): InboxTable {
   const tableName = inbox.tableName ?? environment[ENVIRONMENT.inboxTableName]
@@ -123,7 +127,7 @@ export function retrySettings(
 
 /** Whether it is safe to list a queue's failed messages in the response. Outside Lambda, the caller reads it. */
 export function reportsItemFailures(
-  { reportBatchItemFailures }: ConsumerOptions,
+  { reportBatchItemFailures }: Pick<ConsumerSettings, 'reportBatchItemFailures'>,
   environment: Environment,
   queueArn: string,
 ): boolean {

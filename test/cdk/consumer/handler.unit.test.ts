@@ -262,7 +262,7 @@ describe('createConsumer', () => {
   const environment = handlerVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
 
   it("reads the consumer's name and inbox from the handler's environment", () => {
-    expect(consumerName({ events: [] }, environment)).toBe('Shipping')
+    expect(consumerName({}, environment)).toBe('Shipping')
     expect(inboxTable({ effects: 'transaction' }, environment)).toEqual({
       tableName: environment['OUTBOX_INBOX_TABLE_NAME'],
       keys: { partitionKey: 'pk' },
@@ -280,15 +280,12 @@ describe('createConsumer', () => {
 
   it('reads every variable that the construct sets', () => {
     const read = variablesRead((variables) => {
-      consumerName({ events: [] }, variables)
+      consumerName({}, variables)
       inboxTable({ effects: 'transaction' }, variables)
       holdSettings({ start: 'first' }, variables)
       parseSubscribed(variables)
-      reportsItemFailures({ events: [], reportBatchItemFailures: true }, variables, 'arn')
-      assertAsDeployed(
-        { events: [], inbox: { effects: 'transaction' }, allEventsOf: 'Order', hold: { start: 'first' } },
-        variables,
-      )
+      reportsItemFailures({ reportBatchItemFailures: true }, variables, 'arn')
+      assertAsDeployed({ inbox: { effects: 'transaction' }, hold: { start: 'first' } }, variables)
     }, environment)
     expect(read.toSorted()).toEqual(Object.keys(environment).toSorted())
   })

@@ -2,6 +2,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Consumer } from '../../../lib/consumer/consumer.js'
 import { ConsumerReport } from '../../../lib/consumer/consumer-report.js'
 import { consumerParts } from '../../../lib/consumer/create-consumer.js'
+import { olderFormSettings } from '../../../lib/consumer/setup/older-form.js'
 import {
   type ConsumedEvent,
   type Delivery,
@@ -101,7 +102,7 @@ describe('an invocation', () => {
   it('does not start a handler after its message was reported as failed', async () => {
     const effect = vi.fn()
     const consumer = new Consumer({
-      ...consumerParts('c', { events: [on(orderPaid, effect)] }, {}),
+      ...consumerParts('c', olderFormSettings({ events: [on(orderPaid, effect)] }), {}),
       report: new ConsumerReport(silentTelemetry, undefined),
       outsideEffects: {
         async handle(_, run) {
