@@ -62,6 +62,11 @@ type NoDefinition = string | { readonly kind?: undefined }
  * EventBridge at least once, in the order of the table's stream.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
+ * @example
+ * ```ts
+ * const outbox = new TransactionalOutbox(this, 'Outbox', { source: 'shop.orders', monitoring: { topic } })
+ * outbox.grantReadWrite(ordersFunction)
+ * ```
  */
 export class TransactionalOutbox extends OutboxMetrics {
   /**
@@ -98,7 +103,7 @@ export class TransactionalOutbox extends OutboxMetrics {
   readonly redriveQueue: Queue
   /** Your KMS key for the resources that the outbox creates. Without it, they use keys that AWS owns. */
   readonly encryptionKey?: IKey
-  /** The VPC settings of the outbox's functions. The keepers of consumers in this stack use them too. */
+  /** The VPC settings of the outbox's functions. The keepers of consumers in this stack use them too. @internal */
   readonly network: NetworkProps
   /**
    * Events that EventBridge accepted but could not encrypt or decrypt. Only set if the outbox creates the bus with your
@@ -334,14 +339,18 @@ export class TransactionalOutbox extends OutboxMetrics {
   }
 
   /**
-   * Connects a function to this outbox's events: `outbox.addConsumer(shipping, { handler })`. The consumer gets retries,
-   * kept dead letters, alarms, and the inbox that its definition needs.
+   * Connects a function to this outbox's events. The consumer gets retries, kept dead letters, alarms, and the inbox that
+   * its definition needs.
    *
-   * The older form takes a construct ID: `outbox.addConsumer('Shipping', { events: [orderPaid], handler })`. It has
-   * retries and an inbox only if you set them.
+   * The deprecated older form takes a construct ID instead. It has retries and an inbox only if you set them.
    *
    * @param consumer what `defineConsumer` returns, or a construct ID
    * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
+   * @example
+   * ```ts
+   * outbox.addConsumer(shipping, { handler: shippingFunction, inbox: { table: shipments } })
+   * shipments.grant(shippingFunction, 'dynamodb:PutItem')
+   * ```
    */
   // Overloads would spoil the compiler's errors, and break subclasses that override this method.
   addConsumer<Definition extends object>(

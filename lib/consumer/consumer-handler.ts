@@ -41,7 +41,12 @@ export function createConsumerWithoutInbox<
   handlers: ConsumerHandlers<Definition>,
   options?: ConsumerHandlerOptions<'repeatable'>,
 ): ConsumerHandler
-/** The older form, without a definition. @throws OutboxError INVALID_CONFIGURATION naming the option or the variable */
+/**
+ * The older form, without a definition.
+ *
+ * @deprecated Use `defineConsumer`, and pass the definition and its handlers.
+ * @throws OutboxError INVALID_CONFIGURATION naming the option or the variable
+ */
 export function createConsumerWithoutInbox(
   options: PlainConsumerOptions & { readonly inbox?: never },
 ): ConsumerHandler

@@ -17,6 +17,14 @@ import { markValidated } from './validated-event.js'
  * https://docs.aws.amazon.com/eventbridge/latest/APIReference/API_PutEventsRequestEntry.html
  *
  * @throws OutboxError INVALID_EVENT naming the invalid option
+ * @example
+ * ```ts
+ * export const orderPaid = defineEvent('OrderPaid', {
+ *   version: 1,
+ *   aggregateType: 'Order',
+ *   schema: z.object({ total: z.number() }),
+ * })
+ * ```
  */
 export function defineEvent<Type extends string, Schema extends StandardSchemaV1>(
   type: Type,

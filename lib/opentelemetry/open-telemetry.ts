@@ -30,11 +30,13 @@ export interface OpenTelemetryOptions {
  * each event. A consumer runs each message in a span that links to it. Both use the globally registered SDK, and do
  * nothing without one.
  *
- *     const outbox = Outbox.fromEnvironment({ tracing: openTelemetry() })
- *
  * https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the invalid option
+ * @example
+ * ```ts
+ * const outbox = Outbox.fromEnvironment({ tracing: openTelemetry() })
+ * ```
  */
 export function openTelemetry(options: OpenTelemetryOptions = {}): Tracing {
   assertOptions(options)

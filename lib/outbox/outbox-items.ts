@@ -19,9 +19,12 @@ const SIGNATURES: readonly (readonly string[])[] = [
  * Returns the input of a Scan or a Query with a filter that leaves out the outbox's and the inbox's items. Your own
  * filter still applies. It works with the DocumentClient and the plain client, and with any key names.
  *
- *     const { Items } = await documents.scan(withoutOutboxItems({ TableName: 'products' }))
- *
  * The filter looks at attributes, so an index must project all of them. For any other index, use `isOutboxKey`.
+ *
+ * @example
+ * ```ts
+ * const { Items } = await documents.scan(withoutOutboxItems({ TableName: 'products' }))
+ * ```
  */
 export function withoutOutboxItems<
   Input extends { readonly TableName?: string; readonly FilterExpression?: string },
@@ -52,9 +55,12 @@ const OUR_KEY =
  * only keys: in your own consumer of the table's stream, or on the results from an index that does not project all
  * attributes.
  *
- *     if (isOutboxKey(record.dynamodb?.Keys?.['pk']?.S)) continue
- *
  * It goes by the key's form, such as `OUTBOX#<type>#…` or `INBOX#<name>#<UUID>`. Don't give your own keys those forms.
+ *
+ * @example
+ * ```ts
+ * const changes = records.filter(({ dynamodb }) => !isOutboxKey(dynamodb?.Keys?.['pk']?.S))
+ * ```
  */
 export function isOutboxKey(partitionKey: string | undefined): boolean {
   return partitionKey !== undefined && OUR_KEY.test(partitionKey)

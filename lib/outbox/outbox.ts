@@ -27,7 +27,14 @@ import { fillTransaction, transactionForEnqueue } from './running-transactions.j
 import { checkedTransactOptions, type TransactOptions } from './transact-options.js'
 import { EventBatch, type EventPut, Transaction } from './transaction.js'
 
-/** Writes your data and its events in one DynamoDB transaction. */
+/**
+ * Writes your data and its events in one DynamoDB transaction.
+ *
+ * @example
+ * ```ts
+ * const outbox = Outbox.fromEnvironment()
+ * ```
+ */
 export class Outbox {
   /** A function until a lazy outbox has read its environment. */
   #settings: WriterEnvironment | (() => WriterEnvironment)
@@ -92,6 +99,13 @@ export class Outbox {
    * @throws OutboxError IDEMPOTENCY_KEY_REUSED if an earlier call had the same key, but other input
    * @throws OutboxError INVALID_RESULT before anything is sent, if there is a key and the result cannot be stored
    * @throws the AWS SDK's error otherwise
+   * @example
+   * ```ts
+   * await outbox.transact((tx) => {
+   *   tx.put({ Item: { pk: 'ORDER#o-1', sk: 'PAYMENT', total: 20 } })
+   *   tx.publish(orderPaid.create({ aggregateId: 'o-1', data: { total: 20 } }))
+   * })
+   * ```
    */
   transact<Result>(
     work: (tx: Transaction) => Promise<Result> | Result,

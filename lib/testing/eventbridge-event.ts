@@ -47,12 +47,15 @@ export interface EventBridgeEvent {
 }
 
 /**
- * Builds the input that EventBridge passes to a function, for unit tests of consumers:
- *
- *     await handler(eventBridgeEvent(orderPaid.create({ aggregateId: 'o-1', data })))
+ * Builds the input that EventBridge passes to a function, for unit tests of consumers.
  *
  * Each call gives the envelope a new `id`, as a real delivery does.
  * https://docs.aws.amazon.com/eventbridge/latest/ref/overiew-event-structure.html
+ *
+ * @example
+ * ```ts
+ * await handler(eventBridgeEvent(orderPaid.create({ aggregateId: 'o-1', data: { total: 20 } })))
+ * ```
  */
 export function eventBridgeEvent(event: OutboxEvent, as: DeliveredAs = {}): EventBridgeEvent {
   if (typeof event?.dataText !== 'string')

@@ -55,7 +55,11 @@ export interface RecordedConsumer {
   readonly failNext: (error: Error) => void
 }
 
-/** The settings of `recordConsumer` in the older form. */
+/**
+ * The settings of `recordConsumer` in the older form.
+ *
+ * @deprecated Use `RecordDefinitionOptions`, with a definition.
+ */
 export interface RecordConsumerOptions extends RecorderOptions {
   /** Acts as if the construct had `retry: true`, and fills `retries` and `deadLetters`. @default false */
   readonly retry?: boolean
@@ -72,6 +76,7 @@ export interface RecordDefinitionOptions
 /**
  * The older form, without a definition.
  *
+ * @deprecated Use `defineConsumer`, and pass the definition and its handlers.
  * @param consumer The options of `createConsumer`. If the handlers publish events, a function that makes them from an outbox.
  * @param options The table's name and keys, the settings of that outbox, and `retry`.
  * @throws OutboxError INVALID_CONFIGURATION naming the invalid option
@@ -82,13 +87,15 @@ export function recordConsumer(consumer: OlderForm, options?: RecordConsumerOpti
  * handlers of `createConsumer`. It skips duplicates, keeps the order and retries as the deployed consumer does. The
  * conditions of your own writes are not evaluated.
  *
- *     const { deliver, writes } = recordConsumer(shipping, handlers)
- *     await deliver(paid, paid)
- *     expect(writes).toHaveLength(1)
- *
  * If the deployed consumer has the option `outbox`, pass a function that returns the handlers. It gets the recorder's outbox.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the handler or the option
+ * @example
+ * ```ts
+ * const { deliver, writes } = recordConsumer(shipping, handlers)
+ * await deliver(paid, paid)
+ * expect(writes).toHaveLength(1)
+ * ```
  */
 export function recordConsumer<Definition>(
   // The compiler explains a mistake by the last overload, and `Parameters<>` reads it too. So it takes both forms.

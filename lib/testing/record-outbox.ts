@@ -25,9 +25,12 @@ export interface RecordedOutbox {
  * evaluated, because there are no items. Idempotency keys and `onRepeat` work as in a real outbox, and the keys' records
  * are left out of `writes`.
  *
- *     const { outbox, events } = recordOutbox()
- *     await payOrder(outbox, 'o-1')
- *     expect(events).toMatchObject([{ eventType: 'OrderPaid', aggregateId: 'o-1' }])
+ * @example
+ * ```ts
+ * const { outbox, events } = recordOutbox()
+ * await payOrder(outbox, 'o-1')
+ * expect(events).toMatchObject([{ eventType: 'OrderPaid', aggregateId: 'o-1' }])
+ * ```
  */
 export function recordOutbox({ marshallOptions, ...options }: RecorderOptions = {}): RecordedOutbox {
   const { tableName = 'recorded', keys = DEFAULT_KEYS } = options

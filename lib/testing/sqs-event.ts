@@ -16,13 +16,15 @@ export interface SqsEventOptions {
 }
 
 /**
- * Builds the input that Lambda passes to a function for SQS messages. Bodies that are not strings are converted to
- * JSON:
- *
- *     await handler(sqsEvent([eventBridgeEvent(paid), eventBridgeEvent(shipped), 'no JSON']))
+ * Builds the input that Lambda passes to a function for SQS messages. Bodies that are not strings are converted to JSON.
  *
  * The message IDs are `message-0`, `message-1`, …
  * https://docs.aws.amazon.com/lambda/latest/dg/with-sqs.html
+ *
+ * @example
+ * ```ts
+ * await handler(sqsEvent([eventBridgeEvent(paid), 'no JSON']))
+ * ```
  */
 export function sqsEvent(
   bodies: readonly unknown[],

@@ -12,10 +12,17 @@ export interface LocalCloudFixtures {
 /**
  * Returns vitest's `test` with one local cloud per test file. Each cloud uses free ports, so files can run in parallel.
  *
- *     const test = localCloudTest({ assembly: 'cdk.out' })
- *     test('an order is shipped', async ({ cloud }) => { … await cloud.clock.advance('2h') … })
- *
  * The tests in a file share the cloud and its data, so give each test its own IDs.
+ *
+ * @example
+ * ```ts
+ * const test = localCloudTest({ assembly: 'cdk.out' })
+ *
+ * test('an order is shipped', async ({ cloud }) => {
+ *   await placeOrder(cloud)
+ *   await cloud.clock.advance('2h')
+ * })
+ * ```
  */
 export function localCloudTest(options: LocalCloudOptions = {}): TestAPI<LocalCloudFixtures> {
   return test.extend<LocalCloudFixtures>({

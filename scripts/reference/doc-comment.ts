@@ -5,17 +5,30 @@ export interface DocComment {
   readonly text: string
   /** One sentence for each parameter, result, error and default. */
   readonly facts: readonly string[]
+  /** Markdown blocks of code. */
+  readonly examples: readonly string[]
 }
 
-/** Overloads that each have a comment are described one after the other, the older form last. */
+/** Overloads that each have a comment are described one after the other. */
 export function docComment(node: Node): DocComment {
-  const isOlder = ({ text }: DocComment): number => Number(text.startsWith('The older form'))
-  const comments = docsOf(node)
-    .map(commentOf)
-    .toSorted((one, other) => isOlder(one) - isOlder(other))
+  const comments = docsOf(node).map(commentOf)
+  const examples = comments.flatMap((comment) => comment.examples)
   const { text = '', facts = [] } = comments.pop() ?? {}
   const earlier = comments.flatMap((comment) => [comment.text, comment.facts.join('\\\n')])
-  return { text: [...earlier, text].filter((paragraph) => paragraph !== '').join('\n\n'), facts }
+  return { text: [...earlier, text].filter((paragraph) => paragraph !== '').join('\n\n'), facts, examples }
+}
+
+/** Whether the declaration's own comment has this tag. The tags of its overloads don't count. */
+export function hasTag(node: Node, name: 'deprecated' | 'internal'): boolean {
+  return (
+    Node.isJSDocable(node) &&
+    node.getJsDocs().some((doc) => doc.getTags().some((tag) => tag.getTagName() === name))
+  )
+}
+
+/** The overloads that users should call. Their deprecated neighbours are left out of the reference. */
+export function currentOverloads<Overload extends Node>(node: { getOverloads(): Overload[] }): Overload[] {
+  return node.getOverloads().filter((overload) => !hasTag(overload, 'deprecated'))
 }
 
 function commentOf(doc: JSDoc): DocComment {
@@ -24,7 +37,9 @@ function commentOf(doc: JSDoc): DocComment {
     tags.filter((tag) => tag.getTagName() === name).map((tag) => textOf(tag))
   return {
     text: textOf(doc),
+    examples: of('example'),
     facts: [
+      ...of('deprecated').map((text) => `**Deprecated.** ${text}`),
       ...of('experimental').map(() => '**Experimental**'),
       ...tags.filter(Node.isJSDocParameterTag).map((tag) => `\`${tag.getName()}\`: ${textOf(tag)}`),
       ...of('returns').map((text) => `Returns ${text}`),
@@ -37,7 +52,7 @@ function commentOf(doc: JSDoc): DocComment {
 /** The last doc comment above the node, or above each of its overloads. */
 function docsOf(node: Node): JSDoc[] {
   const overloads =
-    Node.isFunctionDeclaration(node) || Node.isMethodDeclaration(node) ? node.getOverloads() : []
+    Node.isFunctionDeclaration(node) || Node.isMethodDeclaration(node) ? currentOverloads<Node>(node) : []
   const documented = Node.isVariableDeclaration(node) ? node.getVariableStatement() : node
   return (overloads.length > 0 ? overloads : [documented]).flatMap((each) =>
     Node.isJSDocable(each) ? each.getJsDocs().slice(-1) : [],

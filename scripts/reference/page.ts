@@ -32,11 +32,13 @@ export class Page {
     const code = signature(name, declaration, types, shape !== undefined)
     types.named.delete(declaration)
     this.#subject = declaration
-    const { text, facts } = this.#doc(declaration, name)
+    const { text, facts, examples } = this.#doc(declaration, name)
     return [
       `### ${name}`,
-      code === undefined ? '' : `\`\`\`ts\n${code}\n\`\`\``,
+      // A signature is not a program. The tests compile only the blocks that are marked `ts`.
+      code === undefined ? '' : `\`\`\`typescript\n${code}\n\`\`\``,
       text,
+      ...examples,
       facts.join('\\\n'),
       types.named.size === 0 ? '' : `See ${this.#links.list(types.named)}.`,
       ...(shape === undefined ? [] : this.#shape(isType ? withoutConstructor(shape) : shape, name)),
@@ -77,12 +79,12 @@ export class Page {
     const code = types.member(member, owner)
     if (this.#subject !== undefined) types.named.delete(this.#subject)
     const name = `${owner}.${memberName(member)}`
-    const { text, facts } = this.#doc(member, name)
+    const { text, facts, examples } = this.#doc(member, name)
     const lines = [this.#links.code(code, types.named), text, ...facts].filter((line) => line !== '')
     const inner = types.unexportedClass ?? writtenOut(member)
     const shape = inner && shapeOf(inner, this.#api)
     const nested = shape === undefined ? more : [...this.#shape(withoutConstructor(shape), name), ...more]
-    return `- ${[lines.join('\\\n'), ...nested].join('\n').replaceAll(/\n(?=.)/g, '\n  ')}`
+    return `- ${[lines.join('\\\n'), ...examples, ...nested].join('\n').replaceAll(/\n(?=.)/g, '\n  ')}`
   }
 
   #doc(node: Node, name: string): DocComment {

@@ -10,7 +10,7 @@ import {
   type TypeAliasDeclaration,
   type VariableDeclaration,
 } from 'ts-morph'
-import { type EntryPoint, readEntryPoint } from './entry-point.js'
+import { type EntryPoint, readEntryPoint, withDeprecatedApart } from './entry-point.js'
 
 export interface Place {
   /** File name. */
@@ -26,8 +26,10 @@ export class PublicApi {
 
   /** @param files the `index.ts` of each path that users import */
   constructor(files: Readonly<Record<string, string>>) {
-    this.entryPoints = Object.entries(files).map(([name, path]) =>
-      readEntryPoint(name, this.#declarations.file(path), this.#declarations),
+    this.entryPoints = withDeprecatedApart(
+      Object.entries(files).map(([name, path]) =>
+        readEntryPoint(name, this.#declarations.file(path), this.#declarations),
+      ),
     )
     for (const { name, page, sections } of this.entryPoints) {
       const slugger = new GithubSlugger()

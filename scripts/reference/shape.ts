@@ -1,4 +1,5 @@
 import { type ClassMemberTypes, Node, Scope, type TypeElementTypes } from 'ts-morph'
+import { currentOverloads, hasTag } from './doc-comment.js'
 import type { PublicApi } from './public-api.js'
 
 export type Member = TypeElementTypes | ClassMemberTypes
@@ -67,7 +68,7 @@ function shape(members: readonly Member[]): Shape {
 
 /** Users cannot call the signature that implements a constructor's overloads. */
 function signaturesOf(member: ClassMemberTypes): ClassMemberTypes[] {
-  const overloads = Node.isConstructorDeclaration(member) ? member.getOverloads() : []
+  const overloads = Node.isConstructorDeclaration(member) ? currentOverloads(member) : []
   return overloads.length > 0 ? overloads : [member]
 }
 
@@ -78,7 +79,8 @@ function rank(member: ClassMemberTypes): number {
 }
 
 function isPublic(member: Member): boolean {
-  if (memberName(member).startsWith('#') || isInternal(member)) return false
+  // An `@internal` member is meant for this package only, although TypeScript lets anyone call it.
+  if (memberName(member).startsWith('#') || hasTag(member, 'internal')) return false
   // A `never` property only excludes a member of another type, so it is not documented.
   if (Node.isPropertySignature(member) && member.getTypeNode()?.getText() === 'never') return false
   return !('getScope' in member) || member.getScope() === Scope.Public
@@ -99,12 +101,4 @@ function merge(shapes: readonly Shape[]): Shape {
     members: [...members.values()].flat(),
     choices: shapes.flatMap(({ choices }) => choices),
   }
-}
-
-/** An `@internal` member is meant for this package only, although TypeScript lets anyone call it. */
-function isInternal(member: Member): boolean {
-  return (
-    Node.isJSDocable(member) &&
-    member.getJsDocs().some((doc) => doc.getTags().some((tag) => tag.getTagName() === 'internal'))
-  )
 }

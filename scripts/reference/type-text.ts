@@ -8,6 +8,7 @@ import {
   type PropertyDeclaration,
   type PropertySignature,
 } from 'ts-morph'
+import { currentOverloads } from './doc-comment.js'
 import type { Declaration, PublicApi } from './public-api.js'
 import { type Member, memberName, shapeOf } from './shape.js'
 
@@ -141,7 +142,7 @@ export function signature(
   hasMembers: boolean,
 ): string | undefined {
   if (Node.isFunctionDeclaration(declaration)) {
-    const overloads = declaration.getOverloads()
+    const overloads = currentOverloads(declaration)
     return (overloads.length > 0 ? overloads : [declaration])
       .map((overload) => `function ${name}${text.call(overload)}`)
       .join('\n')

@@ -1,11 +1,13 @@
 import { expect, it } from 'vitest'
-import { WRITTEN_PAGES } from '../support/docs/pages.js'
+import { PAGES } from '../support/docs/pages.js'
 import { compileBlocks } from './compile-blocks.js'
 
 // The timeout is long because the compiler loads the CDK's types.
-it('every TypeScript block in the docs compiles', { timeout: 180_000 }, async () => {
+it('every TypeScript block in the docs compiles, and so does each `@example`, which the reference shows', {
+  timeout: 180_000,
+}, async () => {
   // Recipes quote source files, which `tsc` compiles. test/recipes/pages.unit.test.ts compares the two.
-  const pages = WRITTEN_PAGES.filter((page) => !page.startsWith('docs/recipes/'))
+  const pages = PAGES.filter((page) => !page.startsWith('docs/recipes/'))
   const errors = await compileBlocks(pages)
   expect(errors.join('\n')).toBe('')
 })

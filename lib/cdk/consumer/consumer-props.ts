@@ -10,7 +10,11 @@ import type { InboxProps } from './inbox.js'
 import type { ConsumerRetryProps } from './retry.js'
 import type { FilterProps } from './rule.js'
 
-/** An event definition, or any object with a `type`. */
+/**
+ * An event definition, or any object with a `type`.
+ *
+ * @deprecated List what `defineEvent` returns in the `events` of `defineConsumer`.
+ */
 export interface TypedEvent {
   /** The event type, which rules match as `detail-type`: 1 to 128 characters. */
   readonly type: string
@@ -113,7 +117,11 @@ export interface ConsumerCommonProps {
   readonly rule?: IRule
 }
 
-/** Subscribes to the event types that you list. */
+/**
+ * Subscribes to the event types that you list.
+ *
+ * @deprecated Set `events` in `defineConsumer`.
+ */
 export interface SelectedEventsProps {
   /** The events to receive, as definitions or type names. List at least one. Each type has 1 to 128 characters. */
   readonly events: readonly (TypedEvent | string)[]
@@ -132,7 +140,11 @@ export interface SelectedEventsProps {
   readonly hold?: never
 }
 
-/** Subscribes to all events of one aggregate type, including event types that you add later. */
+/**
+ * Subscribes to all events of one aggregate type, including event types that you add later.
+ *
+ * @deprecated Set `allEventsOf` in `defineConsumer`.
+ */
 export interface AllEventsProps {
   readonly allEvents?: never
   readonly events?: never
@@ -151,7 +163,11 @@ export interface AllEventsProps {
   readonly hold?: never
 }
 
-/** Subscribes to every event of the consumer's sources, for example for an audit log. */
+/**
+ * Subscribes to every event of the consumer's sources, for example for an audit log.
+ *
+ * @deprecated Set `allEvents` in `defineConsumer`.
+ */
 export interface SourceEventsProps {
   readonly events?: never
   readonly allEventsOf?: never
@@ -176,6 +192,8 @@ export interface SourceEventsProps {
  *
  * `maxReceiveCount` is set so that a held message reaches its deadline. Without `retry`, a message that fails for
  * another reason is tried just as often.
+ *
+ * @deprecated Set `order` in `defineConsumer`.
  */
 export interface HeldEventsProps {
   readonly allEvents?: never
@@ -227,7 +245,11 @@ export interface FifoQueueProps {
   readonly maxBatchingWindow?: never
 }
 
-/** Which events a consumer receives, and how. */
+/**
+ * Which events a consumer receives, and how.
+ *
+ * @deprecated Use `DefinedConsumerProps`, with a definition.
+ */
 export type ConsumerProps = ConsumerCommonProps &
   (SelectedEventsProps | AllEventsProps | SourceEventsProps | HeldEventsProps) &
   (StandardQueueProps | FifoQueueProps)
@@ -272,7 +294,11 @@ export interface CustomBusOriginProps {
   readonly source: string
 }
 
-/** Props of a standalone consumer: which events it receives, and from which outbox or bus. */
+/**
+ * Props of a standalone consumer: which events it receives, and from which outbox or bus.
+ *
+ * @deprecated Use `DefinedOutboxConsumerProps`, with a definition.
+ */
 export type OutboxConsumerProps = ConsumerProps & (OutboxOriginProps | BusOriginProps | CustomBusOriginProps)
 
 export interface PlacementProps {
@@ -285,7 +311,11 @@ export interface PlacementProps {
   readonly scope?: Construct
 }
 
-/** Props of `outbox.addConsumer`. */
+/**
+ * Props of `outbox.addConsumer`.
+ *
+ * @deprecated Use `AddDefinedConsumerProps`, with a definition.
+ */
 export type AddConsumerProps = ConsumerProps & PlacementProps
 
 /** Where a consumer's events come from. `TransactionalOutbox` implements this. */

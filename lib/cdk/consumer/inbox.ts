@@ -94,7 +94,11 @@ export interface SharedInboxProps extends InboxCommonProps {
   readonly ttlAttribute?: string
 }
 
-/** Where a consumer records the events it has handled: in its own table, or in one of yours. */
+/**
+ * Where a consumer records the events it has handled: in its own table, or in one of yours.
+ *
+ * @deprecated Use `DefinedInboxProps`, and set `effects` in `defineConsumer`.
+ */
 export type InboxProps = OwnInboxProps | SharedInboxProps
 
 export interface GivenInboxProps {

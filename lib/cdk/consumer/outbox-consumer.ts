@@ -76,6 +76,15 @@ import { type ConsumerSubscriber, consumerSubscriber, validateSubscriberFilters 
  * queues, the bucket and the inbox's own table are kept when the stack is deleted.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
+ * @example
+ * ```ts
+ * new OutboxConsumer(this, 'Shipping', shipping, {
+ *   eventBus: EventBus.fromEventBusName(this, 'Bus', 'orders'),
+ *   source: 'shop.orders',
+ *   handler: shippingFunction,
+ *   monitoring: { topic },
+ * })
+ * ```
  */
 export class OutboxConsumer extends ConsumerMetrics {
   /** The consumer's name in the inbox and in the handler's metrics. */
@@ -86,9 +95,9 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly deadLetterQueue: Queue
   /** With `retry`, keeps the dead letters that are older than a week. It is kept when the stack is deleted. */
   readonly deadLetterBucket?: IBucket
-  /** With `retry`, the settings and functions that its alarms watch. */
+  /** With `retry`, the settings and functions that its alarms watch. @internal */
   readonly retries?: ConsumerRetries
-  /** How long its events can wait before the alarm `consumer-stalled` fires. */
+  /** How long its events can wait before the alarm `consumer-stalled` fires. @internal */
   readonly pace: ConsumerPace
   /**
    * Events that EventBridge could not put into the queue, for 14 days. The reason is in the message attributes.
@@ -119,7 +128,11 @@ export class OutboxConsumer extends ConsumerMetrics {
 
   /** Makes the consumer that `defineConsumer` declares, with retries, kept dead letters, alarms and its inbox. */
   constructor(scope: Construct, id: string, definition: ConsumerDefinition, props: DefinedOutboxConsumerProps)
-  /** The older form. It has retries and an inbox only if you set them, and no alarms until you call `monitorConsumer`. */
+  /**
+   * The older form. It has retries and an inbox only if you set them, and no alarms until you call `monitorConsumer`.
+   *
+   * @deprecated Use `defineConsumer`, and pass the definition before the props.
+   */
   // It stays last, because `ConstructorParameters` gives the last signature.
   constructor(scope: Construct, id: string, props: OutboxConsumerProps)
   constructor(

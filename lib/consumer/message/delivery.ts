@@ -48,9 +48,13 @@ function deliveries(): WeakMap<object, Delivery> {
  * Returns the abort signal, the attempt number, `isLastTry`, the source and Lambda's context for the event that a
  * handler is working on.
  *
- *     OrderPaid: (event) => fetch(url, { signal: deliveryOf(event).signal })
- *
  * @throws OutboxError INVALID_CONFIGURATION if `event` is not the object that the handler received
+ * @example
+ * ```ts
+ * export const handler = createConsumer(mail, {
+ *   OrderPaid: (event) => fetch(url, { signal: deliveryOf(event).signal }),
+ * })
+ * ```
  */
 export function deliveryOf(event: ConsumedEvent): Delivery {
   const delivery = deliveries().get(event)

@@ -12,7 +12,10 @@ const KIND: symbol = Symbol.for('serverless-outbox.handlerError')
  * Throw this from a handler if trying again cannot help. The event becomes a dead letter at once, which has the code
  * but not the `cause`. For a consumer of the older form without `retry`, this is an ordinary failure.
  *
- *     throw new PermanentError('AddressRejected', { cause: error })
+ * @example
+ * ```ts
+ * throw new PermanentError('AddressRejected', { cause: error })
+ * ```
  */
 export class PermanentError extends Error {
   /** The dead letter's reason if `code` is not a valid code. */
@@ -33,7 +36,10 @@ export class PermanentError extends Error {
  * at least that long, but not beyond `giveUpAfter` or for more than 11 hours. Jitter adds up to the same time again,
  * and at most 15 minutes. For a consumer of the older form without `retry`, this is an ordinary failure.
  *
- *     throw new RetryLaterError('RateLimited', { seconds: 120 })
+ * @example
+ * ```ts
+ * throw new RetryLaterError('RateLimited', { seconds: 120 })
+ * ```
  */
 export class RetryLaterError extends Error {
   /** The dead letter's reason if `code` is not a valid code. */

@@ -25,7 +25,11 @@ export interface ConsumedEvent<Type extends string = string, Data = unknown>
   readonly isReplay: boolean
 }
 
-/** The result of `on`. A `transactional` subscription takes `tx`, so its consumer needs a transactional inbox. */
+/**
+ * The result of `on`. A `transactional` subscription takes `tx`, so its consumer needs a transactional inbox.
+ *
+ * @deprecated Use `ConsumerHandlers`, with a definition.
+ */
 export interface Subscription<Kind extends 'plain' | 'transactional' = 'plain' | 'transactional'> {
   /** Whether the handler takes a transaction. */
   readonly kind: Kind
@@ -43,6 +47,8 @@ export interface Subscription<Kind extends 'plain' | 'transactional' = 'plain' |
  * more than once, but only one run commits.
  *
  *     on(orderPaid, async (event, tx) => tx.put({ Item: { pk: event.data.paymentId } }))
+ *
+ * @deprecated Pass `createConsumer` a definition and its handlers, such as `{ OrderPaid: handle }`.
  */
 export function on<
   Type extends string,

@@ -27,7 +27,11 @@ interface InboxOptions {
   readonly ttlSeconds?: number
 }
 
-/** An inbox for handlers that write to DynamoDB. Their writes commit in the same transaction as the inbox record. */
+/**
+ * An inbox for handlers that write to DynamoDB. Their writes commit in the same transaction as the inbox record.
+ *
+ * @deprecated Set `effects: 'transaction'` in `defineConsumer`, and the table in `addConsumer`.
+ */
 export interface TransactionalInboxSettings extends InboxOptions {
   /** Handlers take `tx` and write through it, so their writes commit with the inbox record. */
   readonly effects: 'transaction'
@@ -46,6 +50,8 @@ export interface TransactionalInboxSettings extends InboxOptions {
 /**
  * An inbox for effects outside DynamoDB, such as an email or a payment. Each effect happens once, unless the process
  * dies between the effect and its inbox record.
+ *
+ * @deprecated Set `effects: 'outside'` in `defineConsumer`, and the table in `addConsumer`.
  */
 export interface OutsideEffectsSettings extends InboxOptions {
   /** The effects happen outside DynamoDB, and the inbox records them afterwards. */
@@ -58,7 +64,11 @@ export interface OutsideEffectsSettings extends InboxOptions {
   readonly client?: DynamoDBClient
 }
 
-/** Makes early events wait. The consumer must receive every event of its aggregates, through a standard queue. */
+/**
+ * Makes early events wait. The consumer must receive every event of its aggregates, through a standard queue.
+ *
+ * @deprecated Set `order` in `defineConsumer`, and the times in the prop `hold` of `addConsumer`.
+ */
 export interface HoldSettings {
   /**
    * Where the history starts for an aggregate that the consumer has not seen before. With `first`, events wait for the
@@ -128,6 +138,8 @@ export interface CommonOptions {
 /**
  * Options for a consumer with no inbox, or with `effects: 'outside'`. Handlers get no transaction, and `hold` is not
  * available.
+ *
+ * @deprecated Use `defineConsumer`, and `ConsumerHandlerOptions` for the options of the code.
  */
 export interface PlainConsumerOptions extends CommonOptions {
   /** One `on(…)` for each event type. The list may be empty if `onUnknown` is a function. */
@@ -145,7 +157,11 @@ export interface PlainConsumerOptions extends CommonOptions {
   readonly attempts?: never
 }
 
-/** Options for a consumer whose writes commit together with its inbox. */
+/**
+ * Options for a consumer whose writes commit together with its inbox.
+ *
+ * @deprecated Use `defineConsumer`, and `ConsumerHandlerOptions` for the options of the code.
+ */
 export type TransactionalConsumerOptions = CommonOptions & {
   /** One `on(…)` for each event type. The list may be empty if `onUnknown` is a function. */
   readonly events: readonly Subscription[]
@@ -185,5 +201,9 @@ export type TransactionalConsumerOptions = CommonOptions & {
       }
   )
 
-/** The options of `createConsumer`. */
+/**
+ * The options of `createConsumer`.
+ *
+ * @deprecated Use `defineConsumer`, and `ConsumerHandlerOptions` for the options of the code.
+ */
 export type ConsumerOptions = PlainConsumerOptions | TransactionalConsumerOptions

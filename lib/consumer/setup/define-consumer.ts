@@ -84,11 +84,13 @@ export const OTHER_TYPES = '*'
  * Declares a consumer. Pass the result to `outbox.addConsumer` in the stack, and to `createConsumer` in the function. The
  * consumer then retries a failing event for a day, keeps its dead letters, and skips duplicates as `effects` says.
  *
- *     export const shipping = defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' })
- *
  * @param name the consumer's permanent ID: 1 to 64 characters of `A-Z a-z 0-9 _ . -`. Its queues and its inbox belong to
  * it, so under a new name, events can take effect twice. See docs/guide/09-change.md#rename-a-consumer.
  * @throws OutboxError INVALID_CONFIGURATION naming the option
+ * @example
+ * ```ts
+ * export const shipping = defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' })
+ * ```
  */
 export function defineConsumer<
   // The unions are spelled out, so that the compiler's errors list the values.

@@ -43,9 +43,12 @@ type HandledBy<Definition extends ConsumerDefinition> =
  * types, with their data as it was published. An event is done when its handler's promise resolves, and is retried if
  * it rejects.
  *
- *     export const handlers: ConsumerHandlers<typeof shipping> = {
- *       OrderPaid: (event, tx) => tx.put({ Item: shipmentOf(event) }),
- *     }
+ * @example
+ * ```ts
+ * export const handlers: ConsumerHandlers<typeof shipping> = {
+ *   OrderPaid: (event, tx) => tx.put({ Item: shipmentOf(event) }),
+ * }
+ * ```
  */
 export type ConsumerHandlers<Definition extends ConsumerDefinition> =
   // The conditional makes the compiler's errors print the handlers, and not the definition with all its schemas.

@@ -1,0 +1,2 @@
+export { Outbox } from 'serverless-outbox'
+export { openTelemetry } from 'serverless-outbox/opentelemetry'
