@@ -5,6 +5,7 @@
 
 // Events
 
+export { defineEvent } from './event/define-event.js'
 export type {
   ConsumedDefinition,
   EventDefinition,
@@ -12,8 +13,7 @@ export type {
   EventInput,
   OutboxEvent,
   Upcast,
-} from './event/define-event.js'
-export { defineEvent } from './event/define-event.js'
+} from './event/event-types.js'
 
 // Writing
 

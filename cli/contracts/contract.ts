@@ -1,4 +1,4 @@
-import type { EventDefinition } from '../../lib/event/define-event.js'
+import type { EventDefinition } from '../../lib/event/event-types.js'
 import type { JsonSchema } from './schema.js'
 
 /** The contract for one version of an event. */

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises'
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { createJiti } from 'jiti'
-import type { EventDefinition } from '../../lib/event/define-event.js'
+import type { EventDefinition } from '../../lib/event/event-types.js'
 import { isObject } from '../../lib/util/guards.js'
 import {
   type Contract,

@@ -1,7 +1,7 @@
 // The parts of a consumer that need no table. Nothing here may import DynamoDB's client, not even on demand.
 
 import { invalidOption } from '../errors.js'
-import type { ConsumedDefinition } from '../event/define-event.js'
+import type { ConsumedDefinition } from '../event/event-types.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import { ConsumerReport } from './consumer-report.js'
 import type { RetryStateStore } from './inbox/retry-state-store.js'

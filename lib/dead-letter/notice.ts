@@ -1,11 +1,19 @@
-import type { PendingRow } from '../delivery/pending-row.js'
 import { escapeNoncharacters } from '../event/detail.js'
 import { ATTRIBUTE } from '../store/layout.js'
+import type { RowIdentity, RowKey } from '../store/row.js'
 import { parseJson } from '../util/json.js'
+
+interface DeadRow {
+  readonly key: RowKey
+  readonly identity: RowIdentity
+  readonly shard: string
+  /** The row as it was read. */
+  readonly raw: Readonly<Record<string, unknown>>
+}
 
 /** The contents of a dead-letter notice. The row stays in the table and is the source of truth. */
 export interface Death {
-  readonly row: PendingRow
+  readonly row: DeadRow
   readonly diedAt: string
   readonly deaths: number
   readonly attempts: number

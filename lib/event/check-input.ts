@@ -3,8 +3,8 @@ import { OutboxError } from '../errors.js'
 import { DETAIL_TYPE_MAX_CHARACTERS, RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
-import type { EventDefinitionOptions, EventInput } from './define-event.js'
 import { FLAT_FIELD } from './detail.js'
+import type { EventDefinitionOptions, EventInput } from './event-types.js'
 
 const OPTIONS: Readonly<Record<keyof EventDefinitionOptions<StandardSchemaV1>, true>> = {
   version: true,

@@ -1,5 +1,5 @@
 import { isPlainObject } from '../util/json.js'
-import type { OutboxEvent } from './define-event.js'
+import type { OutboxEvent } from './event-types.js'
 import { findingsOf } from './validated-event.js'
 
 /** An event's position among its transaction's events for the same aggregate. */

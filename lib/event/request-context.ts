@@ -1,7 +1,7 @@
 import { isOutboxError, OutboxError } from '../errors.js'
 import { isPlainObject } from '../util/json.js'
 import { assertEventInput } from './check-input.js'
-import type { OutboxEvent } from './define-event.js'
+import type { OutboxEvent } from './event-types.js'
 import { eventWith } from './validated-event.js'
 
 /** What the current request adds to its events. The outbox's `requestContext` function returns it. */

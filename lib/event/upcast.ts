@@ -1,7 +1,7 @@
 import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
 import { warnOnce } from '../util/warn-once.js'
-import type { ConsumedDefinition } from './define-event.js'
+import type { ConsumedDefinition } from './event-types.js'
 
 /**
  * Upgrades data to the definition's version, one step at a time.

@@ -1,6 +1,6 @@
 import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
-import type { EventDefinition, OutboxEvent } from './define-event.js'
+import type { EventDefinition, OutboxEvent } from './event-types.js'
 import type { FieldHashes } from './second-run.js'
 
 // The mark is not enumerable, so an unvalidated copy (`{ ...event, … }`) loses it. It is a registered symbol, because a

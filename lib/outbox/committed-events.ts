@@ -1,4 +1,4 @@
-import type { OutboxEvent } from '../event/define-event.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { sharedState } from '../util/shared-state.js'
 import { warnOnce } from '../util/warn-once.js'
 

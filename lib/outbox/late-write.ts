@@ -1,7 +1,7 @@
 // A call on `tx` after its function has returned. The usual cause is `forEach(async …)` or a missing `await`.
 
 import { OutboxError, type OutboxErrorDetails } from '../errors.js'
-import type { OutboxEvent } from '../event/define-event.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { sharedState } from '../util/shared-state.js'
 
 type NamedEvent = Pick<OutboxEvent, 'eventId' | 'eventType' | 'aggregateType' | 'aggregateId'>

@@ -2,8 +2,8 @@ import type { AttributeValue } from '@aws-sdk/client-dynamodb'
 import { convertToAttr, type marshallOptions } from '@aws-sdk/util-dynamodb'
 import type { KeyNames } from '../environment.js'
 import { OutboxError, type OutboxErrorDetails } from '../errors.js'
-import type { OutboxEvent } from '../event/define-event.js'
 import { entryBytes } from '../event/detail.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import {
   ITEM_MAX_BYTES,
   PARTITION_KEY_MAX_BYTES,

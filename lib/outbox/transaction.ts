@@ -1,6 +1,6 @@
 import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { OutboxError } from '../errors.js'
-import type { OutboxEvent } from '../event/define-event.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { sharedState } from '../util/shared-state.js'
 import { warnOnce } from '../util/warn-once.js'
 import { AddedAction } from './added-action.js'

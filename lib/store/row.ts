@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto'
 import type { KeyNames } from '../environment.js'
-import type { OutboxEvent } from '../event/define-event.js'
 import { detailText, type EventPosition } from '../event/detail.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { ATTRIBUTE, OWNER, type Owner, PARTITION_PREFIX } from './layout.js'
 import { randomSuffix } from './random-suffix.js'
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { expected } from '../event/check-input.js'
-import type { OutboxEvent } from '../event/define-event.js'
 import { detailText } from '../event/detail.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { findingsOf } from '../event/validated-event.js'
 import { REPLAY_MARK } from '../store/layout.js'
 

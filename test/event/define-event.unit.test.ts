@@ -1,6 +1,7 @@
 import { describe, expect, expectTypeOf, it } from 'vitest'
 import { z } from 'zod'
-import { defineEvent, type EventInput } from '../../lib/event/define-event.js'
+import { defineEvent } from '../../lib/event/define-event.js'
+import type { EventInput } from '../../lib/event/event-types.js'
 import { anythingGoes } from '../support/events.js'
 
 const schema = z.object({ orderId: z.string(), note: z.string().default('none') })

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { defineEvent, type OutboxEvent } from '../../lib/event/define-event.js'
+import { defineEvent } from '../../lib/event/define-event.js'
+import type { OutboxEvent } from '../../lib/event/event-types.js'
 import type { TransactItem } from '../../lib/outbox/transaction.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { anythingGoes, payment } from '../support/events.js'

@@ -1,5 +1,6 @@
 import { z } from 'zod'
-import { defineEvent, type EventDefinition, type OutboxEvent } from '../../lib/event/define-event.js'
+import { defineEvent } from '../../lib/event/define-event.js'
+import type { EventDefinition, OutboxEvent } from '../../lib/event/event-types.js'
 
 const paid = z.object({ cents: z.int(), currency: z.string() })
 

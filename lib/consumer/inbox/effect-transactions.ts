@@ -1,5 +1,5 @@
 import { OutboxError } from '../../errors.js'
-import type { OutboxEvent } from '../../event/define-event.js'
+import type { OutboxEvent } from '../../event/event-types.js'
 import { type CommitOptions, commit, handlerCommits } from '../../outbox/commit.js'
 import { fillTransaction } from '../../outbox/running-transactions.js'
 import { Transaction } from '../../outbox/transaction.js'

@@ -1,7 +1,7 @@
 import { OutboxError } from '../../errors.js'
-import type { ConsumedDefinition } from '../../event/define-event.js'
 import { FLAT_FIELD, hasOnlyStandardMembers, metadataIn, standardDetail } from '../../event/detail.js'
 import { hasCopiedMetadata, isFromEventBridge } from '../../event/envelope.js'
+import type { ConsumedDefinition } from '../../event/event-types.js'
 import type { FieldHashes } from '../../event/second-run.js'
 import { aggregateIdAt } from '../../event/unreadable-event.js'
 import { REPLAY_MARK } from '../../store/layout.js'

@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { OutboxError } from '../../errors.js'
-import type { ConsumedDefinition } from '../../event/define-event.js'
+import type { ConsumedDefinition } from '../../event/event-types.js'
 import type { Transaction } from '../../outbox/transaction.js'
 import type { Metadata } from './message.js'
 import type { EventOrder } from './order.js'

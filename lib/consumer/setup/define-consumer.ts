@@ -2,7 +2,7 @@
 
 import { CONSUMER_NAME } from '../../environment.js'
 import { invalidOption } from '../../errors.js'
-import type { ConsumedDefinition } from '../../event/define-event.js'
+import type { ConsumedDefinition } from '../../event/event-types.js'
 import { isBetween, isObject } from '../../util/guards.js'
 
 /**

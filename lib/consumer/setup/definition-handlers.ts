@@ -3,7 +3,7 @@
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
-import type { ConsumedDefinition } from '../../event/define-event.js'
+import type { ConsumedDefinition } from '../../event/event-types.js'
 import type { Outbox } from '../../outbox/outbox.js'
 import type { Transaction } from '../../outbox/transaction.js'
 import type { ConsumedEvent } from '../message/subscription.js'

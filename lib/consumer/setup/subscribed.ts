@@ -1,7 +1,7 @@
 // The stack and the function each say which events they expect, and can be deployed from different commits. The stack
 // writes its side into a variable, and the function compares.
 
-import type { ConsumedDefinition } from '../../event/define-event.js'
+import type { ConsumedDefinition } from '../../event/event-types.js'
 import { parseSubscribed, type SubscribedTests } from '../../subscribed-variable.js'
 import type { Subscription } from '../message/subscription.js'
 import type { Environment } from './read-environment.js'

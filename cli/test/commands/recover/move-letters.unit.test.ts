@@ -9,7 +9,7 @@ import {
 import { mockClient } from 'aws-sdk-client-mock'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import type { OutboxEvent } from '../../../../lib/event/define-event.js'
+import type { OutboxEvent } from '../../../../lib/event/event-types.js'
 import { orderCancelled, payment } from '../../../../test/support/events.js'
 import { FakeClock } from '../../../../test/support/fake-clock.js'
 import { type LetterMove, moveFromQueue } from '../../../commands/recover/move-letters.js'
