@@ -8,6 +8,7 @@ import { classicBus } from '../bus.js'
 import { type CustomEventBusAttributes, EXISTING_CUSTOM_BUS } from '../custom-bus.js'
 import { validateEncryptionKey } from '../encryption-key.js'
 import { functionOf } from '../function.js'
+import type { DefinedConsumerOptions } from '../monitoring/consumer-monitoring.js'
 import { QUEUE_RETENTION } from '../queue.js'
 import { finalDuration } from '../synth/final-values.js'
 import {
@@ -80,6 +81,41 @@ export interface GivenConsumerProps extends GivenQueueProps {
   readonly rule?: IRule
 }
 
+/** Both forms of a consumer become this at the entrance, and nothing below asks which form it was. */
+export interface ConsumerInput {
+  readonly props: GivenConsumerProps & { readonly handler: IFunction }
+  readonly traits: ConsumerTraits
+  /** Where its alarms come from. Not set if it has none until the app asks for them. */
+  readonly monitoredBy?: DefinedConsumerOptions
+}
+
+/** What the props cannot say. */
+export interface ConsumerTraits
+  extends Pick<Selection, 'listedEvents' | 'aggregateTypes' | 'handledTypes' | 'order'> {
+  /** The name that the function's definition must have. */
+  readonly definitionName?: string
+  /** Whether a write without a `TableName` goes to the user's table that holds the inbox, even with an outbox. */
+  readonly writesToInboxTable: boolean
+  /** Whether the visibility timeout grows, so that the queue's receives last for all retries. */
+  readonly fitsVisibility: boolean
+  /** Whether it can have been deployed with 0.3.0, whose queues allowed more receives. */
+  readonly keepsFormerReceives: boolean
+}
+
+/** The traits of a consumer that has nothing but its props. */
+const NO_TRAITS: ConsumerTraits = {
+  listedEvents: [],
+  aggregateTypes: [],
+  writesToInboxTable: false,
+  fitsVisibility: false,
+  keepsFormerReceives: false,
+}
+
+/** The older form has no definition. `definition.ts` reads the other one. */
+export function olderFormInput(props: ConsumerInput['props']): ConsumerInput {
+  return { props, traits: { ...NO_TRAITS, listedEvents: props?.events ?? [], keepsFormerReceives: true } }
+}
+
 export const CONSUMER_PROP_TYPES: PropTypes = {
   outbox: CONSTRUCT,
   eventBus: CONSTRUCT,
@@ -108,7 +144,7 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
 }
 
 /** What the user asked for, with every default filled in. */
-export interface ConsumerSettings extends QueueSettings, OriginOptions, Selection {
+export interface ConsumerSettings extends QueueSettings, OriginOptions, Selection, ConsumerTraits {
   readonly name: string
   readonly handlerFunction?: LambdaFunction
   readonly startFrom: string
@@ -117,7 +153,7 @@ export interface ConsumerSettings extends QueueSettings, OriginOptions, Selectio
   readonly retry?: ConsumerRetrySettings
   /** The receives that the consumer needs. A queue that the construct makes can allow more. */
   readonly maxReceiveCount: number
-  /** Only the older form can have been deployed with 0.3.0. */
+  /** The receives that 0.3.0 gave its queue. */
   readonly formerReceiveCount?: number
   /** If not set, keys that AWS owns are used. */
   readonly encryptionKey?: IKey
@@ -129,7 +165,8 @@ export interface ConsumerSettings extends QueueSettings, OriginOptions, Selectio
  */
 export function consumerSettings(
   id: string,
-  props: GivenConsumerProps & Pick<Selection, 'definition'>,
+  props: GivenConsumerProps,
+  traits: ConsumerTraits = NO_TRAITS,
   timeout?: Duration,
 ): ConsumerSettings {
   const handlerFunction = props.handler === undefined ? undefined : functionOf(props.handler)
@@ -138,16 +175,14 @@ export function consumerSettings(
   const hold =
     props.hold === undefined ? undefined : holdSettings(props.hold, { ...queue, retry }, props.outbox)
   const tries = { ...queue, hold, retry, maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold, retry) }
-  const choosesVisibility =
-    props.definition !== undefined && (props.visibilityTimeout ?? props.queue) === undefined
   return {
+    ...traits,
     name: props.consumerName ?? id,
-    definition: props.definition,
     handlerFunction,
     eventBus: props.eventBus ?? (props.outbox && classicBus(props.outbox)),
     customEventBus: props.customEventBus ?? props.outbox?.customEventBus,
     startFrom: props.startFrom ?? 'latest',
-    sources: chooseSources(props, props.definition),
+    sources: chooseSources(props, traits),
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
     allEvents: props.allEvents === true,
     allEventsOf: props.allEventsOf,
@@ -155,8 +190,8 @@ export function consumerSettings(
     replays: props.replays ?? false,
     inbox: inboxSettings(props.inbox, props.hold !== undefined),
     ...tries,
-    formerReceiveCount: props.definition === undefined ? formerReceiveCount(props.hold, tries) : undefined,
-    ...(choosesVisibility && { visibilityTimeout: lastingVisibility(tries) }),
+    formerReceiveCount: traits.keepsFormerReceives ? formerReceiveCount(props.hold, tries) : undefined,
+    ...(traits.fitsVisibility && { visibilityTimeout: lastingVisibility(tries) }),
     encryptionKey: props.encryptionKey,
   }
 }
@@ -170,7 +205,8 @@ interface TunableConsumer extends IConstruct {
 /** Returns the settings after aspects and overrides have been applied, with the defaults recalculated. */
 export function finalConsumerSettings(
   { node, queue, mapping }: TunableConsumer,
-  props: GivenConsumerProps & Pick<Selection, 'definition'>,
+  props: GivenConsumerProps,
+  traits: ConsumerTraits,
   handlerFunction: LambdaFunction,
 ): ConsumerSettings {
   const changed = {
@@ -179,7 +215,7 @@ export function finalConsumerSettings(
     maxBatchingWindow: finalDuration(mapping, 'maximumBatchingWindowInSeconds') ?? props.maxBatchingWindow,
     ...(props.queue && ownQueueProps(props.queue)),
   }
-  return consumerSettings(node.id, changed, finalDuration(handlerFunction, 'timeout'))
+  return consumerSettings(node.id, changed, traits, finalDuration(handlerFunction, 'timeout'))
 }
 
 /** Returns one error per invalid prop. */

@@ -10,7 +10,7 @@ import type { InboxSettings } from './inbox.js'
 import type { OriginOptions, Selection } from './rule.js'
 import { listPublishedSources } from './sources.js'
 
-interface SubscribedConsumer extends OriginOptions, Pick<Selection, 'definition'> {
+interface SubscribedConsumer extends OriginOptions, Pick<Selection, 'order'> {
   readonly fifo: boolean
   readonly startFrom: string
   readonly hold?: HoldSettings
@@ -44,19 +44,19 @@ function commitOrderWarnings(
 
 function startFromWarnings({
   startFrom,
-  definition,
+  order,
   hold,
   inbox,
   customEventBus: bus,
 }: SubscribedConsumer): Warning[] {
   if (startFrom !== 'earliest') return []
   const warnings: Warning[] = []
-  if (definition?.order === 'fromHere')
+  if (order === 'fromHere')
     warnings.push({
       id: 'holdFromEarliest',
       text: "With `startFrom: 'earliest'`, retained events arrive in any order, and `order: 'fromHere'` cannot tell which is the oldest. Use `order: 'fromFirst'` and replay any older events, or use `order: 'report'` with `fifo`.",
     })
-  if (hold !== undefined && definition === undefined)
+  if (hold !== undefined && order === undefined)
     warnings.push({
       id: 'holdFromEarliest',
       text: "With `startFrom: 'earliest'`, retained events arrive in any order, and `hold` cannot tell which is the oldest. Use `start: 'first'` in the handler and replay any older events, or use `fifo` instead of `hold`.",

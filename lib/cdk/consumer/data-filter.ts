@@ -9,13 +9,9 @@ import { addWarnings } from '../synth/validation.js'
 import type { Selection } from './rule.js'
 
 /** Warns of each event that `filter.data` can never match, and notes those that it may miss. */
-export function reportDataFilter(
-  consumer: IConstruct,
-  { events = [] }: { readonly events?: readonly unknown[] },
-  { definition, filter }: Selection,
-): void {
+export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }: Selection): void {
   if (filter?.data === undefined) return
-  for (const event of definition?.events ?? events) {
+  for (const event of listedEvents) {
     const type = member(event, 'type')
     if (member(event, 'upcast') !== undefined) {
       Annotations.of(consumer).addInfoV2(

@@ -1,6 +1,5 @@
-// Translates a definition and its infrastructure into the props of the older form, which builds the consumer.
+// Checks the arguments of a consumer with a definition, and adds what the definition decides to its props.
 
-import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import { Construct } from 'constructs'
 import {
   type ConsumerDefinition,
@@ -12,18 +11,18 @@ import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'
 import { assertPropTypes, invalidConfiguration } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
-import { CONSUMER_PROP_TYPES, type GivenConsumerProps } from './consumer-settings.js'
+import {
+  CONSUMER_PROP_TYPES,
+  type ConsumerInput,
+  type ConsumerTraits,
+  type GivenConsumerProps,
+} from './consumer-settings.js'
 import type { AddDefinedConsumerProps, DefinedOutboxConsumerProps } from './definition-props.js'
 import { fittedRetry } from './fitted-retry.js'
 import { defaultScope } from './handler.js'
 
-export interface Translation {
-  readonly definition?: ConsumerDefinition
-  readonly props: GivenConsumerProps & { readonly handler: IFunction }
-}
-
 /** @throws OutboxError INVALID_CONFIGURATION for a prop that is unknown, or that the definition decides */
-export function translateDefinition(consumer: Construct, definition: unknown, untyped: unknown): Translation {
+export function definitionInput(consumer: Construct, definition: unknown, untyped: unknown): ConsumerInput {
   assertArguments(consumer, definition, untyped)
   const given = untyped as DefinedOutboxConsumerProps
   const errors = [...validateNames(given), ...validateAgainst(definition, given)]
@@ -37,7 +36,27 @@ export function translateDefinition(consumer: Construct, definition: unknown, un
     inbox: effects === 'repeatable' ? undefined : { ...given.inbox, effects },
     hold: orderedAggregateType(definition) === undefined ? undefined : { ...given.hold },
   }
-  return { definition, props: { ...props, retry: fittedRetry(consumer, props) } }
+  return {
+    props: { ...props, retry: fittedRetry(consumer, props) },
+    traits: traitsOf(definition, given),
+    monitoredBy: given,
+  }
+}
+
+function traitsOf(
+  { name, events, order, takesOtherTypes }: ConsumerDefinition,
+  { inbox, visibilityTimeout, queue }: GivenConsumerProps,
+): ConsumerTraits {
+  return {
+    definitionName: name,
+    listedEvents: events,
+    aggregateTypes: events.map(({ aggregateType }) => aggregateType),
+    handledTypes: takesOtherTypes ? '*' : events.map(({ type }) => type),
+    order,
+    writesToInboxTable: member(inbox, 'table') !== undefined,
+    fitsVisibility: (visibilityTimeout ?? queue) === undefined,
+    keepsFormerReceives: false,
+  }
 }
 
 function selectionOf(

@@ -31,12 +31,7 @@ export function fittedRetry(
   const fits = (retry: ConsumerRetryProps): boolean => {
     // A limit on dead letters must not shorten the retries unnoticed. It has its own error.
     const settings = consumerSettings('', { ...queued, retry: { ...retry, keepDeadLettersFor: undefined } })
-    return (
-      [
-        ...validateConsumerRetry({}, { ...settings, formerReceiveCount: undefined }),
-        ...validateHold(settings),
-      ].length === 0
-    )
+    return [...validateConsumerRetry({}, settings), ...validateHold(settings)].length === 0
   }
   const { retention, visibilityTimeout } = consumerSettings('', queued)
   const times = givingUpTimes(given, retention)

@@ -124,6 +124,8 @@ export function claimHandler(fn: LambdaFunction, consumerPath: string): string[]
 
 interface HandlerOptions extends TriesOptions, Selection {
   readonly name: string
+  readonly definitionName?: string
+  readonly writesToInboxTable: boolean
   readonly handlerFunction?: LambdaFunction
   readonly eventBus?: IEventBus
   readonly inbox?: InboxSettings
@@ -145,14 +147,12 @@ export function consumerEnvironment(
   final: () => TriesOptions,
   hasOwnMapping: boolean,
 ): Record<string, string> {
-  const { name, definition, inbox, hold, retry } = settings
+  const { name, definitionName, writesToInboxTable, inbox, hold, retry } = settings
   const { inboxTable, queue, deadLetterQueue, deadLetterBucket } = consumer
   return {
     [ENVIRONMENT.consumerName]: name,
-    ...(definition === undefined ? {} : { [ENVIRONMENT.consumerDefinition]: definition.name }),
-    ...(definition === undefined || inbox?.table === undefined
-      ? {}
-      : { [ENVIRONMENT.inboxIsShared]: 'true' }),
+    ...(definitionName === undefined ? {} : { [ENVIRONMENT.consumerDefinition]: definitionName }),
+    ...(writesToInboxTable ? { [ENVIRONMENT.inboxIsShared]: 'true' } : {}),
     ...subscribedVariable(settings, consumer),
     // CloudFormation updates a function before its mapping. Until then, the user's mapping may ignore partial responses.
     [hasOwnMapping ? ENVIRONMENT.consumerQueueArn : ENVIRONMENT.partialResponsesQueueArn]: queue.queueArn,
@@ -211,26 +211,22 @@ function subscribedVariable(settings: HandlerOptions, consumer: ConsumerResource
     [ENVIRONMENT.subscribed]: variableIfItFits(
       handlerFunction,
       ENVIRONMENT.subscribed,
-      () => text(handledTypesOf(settings)),
+      () => text(settings.handledTypes),
       text,
     ),
   }
 }
 
-function handledTypesOf({ definition }: Selection): Subscribed['handledTypes'] {
-  return definition?.takesOtherTypes ? '*' : definition?.events.map(({ type }) => type)
-}
-
 /** `outbox verify` needs the handled types. If the handler's variables cannot take them, the keeper's do. */
 export function keepHandledTypes(
   keeper: LambdaFunction,
-  settings: Selection,
+  { handledTypes }: Selection,
   handlerVariables: Readonly<Record<string, string>>,
 ): void {
   const name = ENVIRONMENT.subscribed
   const text = (): string | undefined => {
     const { hasHandler } = parseSubscribed({ [name]: Stack.of(keeper).resolve(handlerVariables[name]) })
-    return hasHandler === undefined ? subscribedText({ handledTypes: handledTypesOf(settings) }) : undefined
+    return hasHandler === undefined ? subscribedText({ handledTypes }) : undefined
   }
   keeper.addEnvironment(name, variableIfItFits(keeper, name, text))
 }

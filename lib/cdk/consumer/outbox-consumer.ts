@@ -42,11 +42,12 @@ import {
   consumerSettings,
   finalConsumerSettings,
   type GivenConsumerProps,
+  olderFormInput,
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
 import { reportDataFilter } from './data-filter.js'
-import { type Translation, translateDefinition } from './definition.js'
+import { definitionInput } from './definition.js'
 import type { DefinedOutboxConsumerProps } from './definition-props.js'
 import { claimHandler, consumerEnvironment, handlerWarnings, keepHandledTypes } from './handler.js'
 import { holdWarnings } from './hold.js'
@@ -123,7 +124,6 @@ export class OutboxConsumer extends ConsumerMetrics {
    * With an outbox, `outbox.monitoring.monitorConsumer(consumer)` returns them.
    */
   readonly ownAlarms?: ConsumerAlarms
-  readonly #hasDefinition: boolean
   readonly #inbox: ConsumerSettings['inbox']
 
   /** Makes the consumer that `defineConsumer` declares, with retries, kept dead letters, alarms and its inbox. */
@@ -142,12 +142,12 @@ export class OutboxConsumer extends ConsumerMetrics {
     second?: DefinedOutboxConsumerProps,
   ) {
     super(scope, id)
-    const { definition, props }: Translation =
+    const { props, traits, monitoredBy } =
       isConsumerDefinition(first) || second !== undefined
-        ? translateDefinition(this, first, second)
-        : { props: first }
+        ? definitionInput(this, first, second)
+        : olderFormInput(first)
     assertPropTypes(this, props, { ...CONSUMER_PROP_TYPES, backlogAlarmAfter: DURATION })
-    const settings = consumerSettings(id, { ...props, definition, encryptionKey: consumerKey(this, props) })
+    const settings = consumerSettings(id, { ...props, encryptionKey: consumerKey(this, props) }, traits)
     const { name, eventBus, customEventBus, handlerFunction, inbox, retry, sources } = settings
     const errors = validateConsumer(this, props, settings)
     if (errors.length > 0 || handlerFunction === undefined) throw invalidConfiguration(this, errors)
@@ -162,14 +162,13 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (lateErrors.length > 0) throw invalidConfiguration(this, lateErrors)
 
     // Copied, because the props are read again at synth, and the app may have changed its objects by then.
-    const given = { ...props, definition, hold: props.hold && { ...props.hold }, retry }
-    const final = (): ConsumerSettings => finalConsumerSettings(this, given, handlerFunction)
+    const given = { ...props, hold: props.hold && { ...props.hold }, retry }
+    const final = (): ConsumerSettings => finalConsumerSettings(this, given, traits, handlerFunction)
     const { queue: ownQueue, rule: ownRule } = props
     const own = ownQueue && { queue: ownQueue, deadLetterQueue: deadLetterQueueOf(ownQueue) }
     const mapping = ownQueue && ownMapping(ownQueue, props.handler)
     const queues = consumerQueues(this, settings, final, own)
     this.consumerName = name
-    this.#hasDefinition = definition !== undefined
     this.#inbox = inbox
     this.handler = props.handler
     this.pace = consumerPace(paced)
@@ -227,8 +226,8 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (ownQueue !== undefined)
       this.node.addValidation({ validate: () => validateFinalOwnQueue(ownQueue, this.handler, final()) })
     noteConsumer(this, { ...settings, outbox: props.outbox })
-    noteShapes(this, props, settings)
-    reportDataFilter(this, props, settings)
+    noteShapes(this, settings)
+    reportDataFilter(this, settings)
     warnAtSynth(this, () => [
       ...(ownQueue === undefined
         ? overrideWarnings(validateFinalQueue(this.queue, given, final()))
@@ -247,7 +246,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     acknowledgeFindings(this)
     addWarnings(this, importedKeyWarnings(settings.encryptionKey))
     this.node.addValidation({ validate: () => validateUniqueInboxName(this, this.#allConsumers()) })
-    if (second !== undefined) this.ownAlarms = monitorDefinedConsumer(this, second)
+    if (monitoredBy !== undefined) this.ownAlarms = monitorDefinedConsumer(this, monitoredBy)
   }
 
   /**
@@ -331,9 +330,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     const { inboxTable: table, consumerName } = this
     if (table === undefined)
       throw invalidConfiguration(this, [
-        this.#hasDefinition
-          ? "Expected a definition with an `order` for `grantSkip`: with `effects: 'repeatable'`, a consumer never waits for a gap."
-          : 'Expected `inbox` for `grantSkip`: without one, a consumer never waits for a gap.',
+        'Expected a definition with an `order` for `grantSkip`: without an inbox, a consumer never waits for a gap. In the older form, set `inbox`.',
       ])
     return grantSkip(grantee, { table, consumerName })
   }

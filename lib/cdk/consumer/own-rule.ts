@@ -135,22 +135,18 @@ function fieldsOf(pattern: unknown, prefix = ''): string[] {
 
 function mismatchOf(
   rule: IRule,
-  { eventBus, sources, eventTypes, allEventsOf, definition }: WantedEvents,
+  { eventBus, sources, eventTypes, allEventsOf, listedEvents, aggregateTypes }: WantedEvents,
 ): string | undefined {
   if (eventBus !== undefined && !namesBus(rule, eventBus))
     return `does not name the outbox's bus at '${eventBus.node.path}'`
   const pattern = finalProperty(rule, 'eventPattern')
   const source = sources.find((each) => excludes(member(pattern, 'source'), each))
   if (source !== undefined) return `does not match the source \`${source}\``
-  const listed = eventTypes ?? definition?.events.map(({ type }) => type) ?? []
+  const listed = eventTypes ?? listedEvents.map((event) => String(member(event, 'type')))
   const missing = listed.find((type) => excludes(member(pattern, 'detail-type'), type))
   if (missing !== undefined) return `does not match the type \`${missing}\``
   const matched = ['detail', 'metadata', 'aggregateType'].reduce(member, pattern)
-  const aggregateTypes = [
-    allEventsOf,
-    ...(definition?.events ?? []).map(({ aggregateType }) => aggregateType),
-  ]
-  const other = aggregateTypes.find((type) => type !== undefined && excludes(matched, type))
+  const other = [allEventsOf, ...aggregateTypes].find((type) => type !== undefined && excludes(matched, type))
   return other && `does not match the aggregate type \`${other}\``
 }
 

@@ -10,9 +10,10 @@ import {
 } from 'aws-cdk-lib/aws-events'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
-import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js'
+import type { ConsumerOrder } from '../../consumer/setup/define-consumer.js'
 import { PART, routeDescription } from '../../deployed-names.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
+import type { Subscribed } from '../../subscribed-variable.js'
 import { HEARTBEAT } from '../../telemetry/names.js'
 import { allowEventBridge, noReplay, validateClassicBus } from '../bus.js'
 import { type CustomEventBusAttributes, validateCustomBusArn } from '../custom-bus.js'
@@ -131,8 +132,14 @@ export interface Selection {
   readonly allEventsOf?: string
   readonly filter?: FilterProps
   readonly replays: boolean
-  /** Only for checks and messages, here and in the function. It can list events although `eventTypes` is not set. */
-  readonly definition?: ConsumerDefinition
+  /** The events that the consumer names, for checks. An ordered consumer has them although `eventTypes` is not set. */
+  readonly listedEvents: readonly unknown[]
+  /** The aggregate types that the consumer's handlers insist on. */
+  readonly aggregateTypes: readonly string[]
+  /** The types that have a handler, or `*` for all. Not set if only the function knows them. */
+  readonly handledTypes?: Subscribed['handledTypes']
+  /** Not set if the events are unordered, or if only the function knows where an aggregate starts. */
+  readonly order?: ConsumerOrder
 }
 
 /** What the consumer's rule or subscriber matches. */

@@ -2,7 +2,7 @@
 // type can choose it. The same goes for a plain event, which was sent without an outbox.
 
 import type { IConstruct } from 'constructs'
-import { orderedAggregateType } from '../../consumer/setup/define-consumer.js'
+import { waits } from '../../consumer/setup/define-consumer.js'
 import { member } from '../synth/final-values.js'
 import type { Warning } from '../synth/validation.js'
 import type { OriginOptions, Selection } from './rule.js'
@@ -14,9 +14,7 @@ interface ShapedEvent {
   readonly aggregateType: unknown
 }
 
-interface ListedEvents {
-  readonly events?: readonly unknown[]
-  /** The user's own rule. */
+interface OwnRule {
   readonly rule?: IConstruct
 }
 
@@ -24,8 +22,8 @@ interface RuleOptions extends Selection, OriginOptions {
   readonly fifo: boolean
 }
 
-function shapedEvents({ events = [] }: ListedEvents, { sources, definition }: Selection): ShapedEvent[] {
-  return (definition?.events ?? events)
+function shapedEvents({ sources, listedEvents }: Selection): ShapedEvent[] {
+  return listedEvents
     .filter((event) => ['flat', 'bare'].includes(String(member(event, 'shape'))))
     .map((event) => {
       const source = readEventSource(event)
@@ -37,19 +35,19 @@ function shapedEvents({ events = [] }: ListedEvents, { sources, definition }: Se
     })
 }
 
-export function validateShapes(props: ListedEvents, settings: RuleOptions): string[] {
-  const [event] = shapedEvents(props, settings)
+export function validateShapes(props: OwnRule, settings: RuleOptions): string[] {
+  const [event] = shapedEvents(settings)
   if (event === undefined || props.rule !== undefined) return []
-  const { allEventsOf, definition, filter, fifo, eventBus } = settings
+  const { allEventsOf, filter, fifo, eventBus } = settings
   const refuse = (prop: string, field: string): string =>
     `Expected no ${prop} with the event \`${event.type}\`: it has a \`shape\`, so a rule finds no ${field} in it. ` +
     'Leave it out, or pass your own `queue` and `rule`.'
   return [
-    ...(definition === undefined || allEventsOf === undefined
+    ...(allEventsOf === undefined
       ? []
       : [
           refuse(
-            waits(settings) ? "`order` other than 'report'" : '`allEventsOf`',
+            waits(settings.order) ? "`order` other than 'report'" : '`allEventsOf`',
             '`detail.metadata.aggregateType`',
           ),
         ]),
@@ -61,15 +59,15 @@ export function validateShapes(props: ListedEvents, settings: RuleOptions): stri
 }
 
 /** `aggregateIdPath` lets a handler read plain events, but the construct's rule may keep them from arriving. */
-export function plainEventWarnings({ events = [], rule }: ListedEvents, settings: RuleOptions): Warning[] {
-  const { definition, filter, allEventsOf, fifo, eventBus } = settings
-  const event = (definition?.events ?? events).find((each) => member(each, 'aggregateIdPath') !== undefined)
+export function plainEventWarnings({ rule }: OwnRule, settings: RuleOptions): Warning[] {
+  const { listedEvents, filter, allEventsOf, fifo, eventBus } = settings
+  const event = listedEvents.find((each) => member(each, 'aggregateIdPath') !== undefined)
   if (event === undefined || rule !== undefined) return []
   const obstacles: readonly (readonly [boolean, string])[] = [
     [filter !== undefined, '`filter` finds no `detail.metadata` or `detail.data` in it'],
     [
       allEventsOf !== undefined,
-      `${waits(settings) ? '`order`' : '`allEventsOf`'} finds no aggregate type in it`,
+      `${waits(settings.order) ? '`order`' : '`allEventsOf`'} finds no aggregate type in it`,
     ],
     // On a custom bus, a bare event from an outbox has a message group.
     [
@@ -88,15 +86,11 @@ export function plainEventWarnings({ events = [], rule }: ListedEvents, settings
   ]
 }
 
-function waits({ definition }: Selection): boolean {
-  return definition !== undefined && orderedAggregateType(definition) !== undefined
-}
-
 const shapedEventsOf = new WeakMap<IConstruct, readonly ShapedEvent[]>()
 
 /** Synth only knows the definitions that a consumer lists. */
-export function noteShapes(consumer: IConstruct, props: ListedEvents, settings: Selection): void {
-  shapedEventsOf.set(consumer, shapedEvents(props, settings))
+export function noteShapes(consumer: IConstruct, settings: Selection): void {
+  shapedEventsOf.set(consumer, shapedEvents(settings))
 }
 
 export function missedShapeWarnings(consumers: readonly IConstruct[], settings: RuleOptions): Warning[] {
@@ -113,7 +107,7 @@ export function missedShapeWarnings(consumers: readonly IConstruct[], settings: 
   return [
     {
       id: 'missesShapedEvents',
-      text: waits(settings)
+      text: waits(settings.order)
         ? `This consumer does not get \`${missed.type}\`: that event has a \`shape\`, so the rule of an ordered consumer finds no aggregate type in it. If it has an \`aggregateVersion\`, later events of its aggregate wait for it in vain. Set the definition's \`order\` to 'report', or pass your own \`queue\` and \`rule\`.`
         : `This consumer does not get \`${missed.type}\`: that event has a \`shape\`, so \`allEventsOf\`, \`filter\` and \`fifo\` find no fields in it. With \`fifo\`, it goes to the undelivered queue. List it in the \`events\` of a consumer without those, or pass your own \`queue\` and \`rule\`.`,
     },

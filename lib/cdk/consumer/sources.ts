@@ -2,7 +2,6 @@
 
 import { Token } from 'aws-cdk-lib'
 import { CfnEventBus } from 'aws-cdk-lib/aws-events'
-import type { ConsumerDefinition } from '../../consumer/setup/define-consumer.js'
 import { RESERVED_SOURCE } from '../../limits.js'
 import { validateSource } from '../sources.js'
 import { finalProperty, member } from '../synth/final-values.js'
@@ -15,7 +14,6 @@ interface SourceProps {
   readonly outbox?: EventOrigin
   readonly source?: string
   readonly sources?: readonly string[]
-  readonly events?: readonly unknown[]
   /** The user's own rule. */
   readonly rule?: object
 }
@@ -26,12 +24,14 @@ interface SourceSettings extends Selection, OriginOptions {
 }
 
 /** Returns an empty list if the consumer needs a default source, and the props have none. */
-export function chooseSources(props: SourceProps, definition: ConsumerDefinition | undefined): string[] {
+export function chooseSources(
+  props: SourceProps,
+  { listedEvents, handledTypes }: Pick<Selection, 'listedEvents' | 'handledTypes'>,
+): string[] {
   if (props.sources) return [...new Set(props.sources)]
   const defaultSource = props.source ?? props.outbox?.source
-  const events = definition?.events ?? props.events ?? []
-  const sources = events.map((event) => readEventSource(event) ?? defaultSource)
-  if (definition?.takesOtherTypes || events.length === 0) sources.unshift(defaultSource)
+  const sources = listedEvents.map((event) => readEventSource(event) ?? defaultSource)
+  if (handledTypes === '*' || listedEvents.length === 0) sources.unshift(defaultSource)
   return sources.every((source) => source !== undefined) ? [...new Set(sources)] : []
 }
 
@@ -60,11 +60,11 @@ export function validateSources(props: SourceProps, settings: SourceSettings): s
 }
 
 /** A source that the app names, but that the rule would not match, is a mistake. */
-function validateNamedSources(props: SourceProps, { sources, definition }: SourceSettings): string[] {
+function validateNamedSources(props: SourceProps, { sources, listedEvents }: SourceSettings): string[] {
   if (sources.some((source) => Token.isUnresolved(source))) return []
   const isMissing = (source: string | undefined): boolean =>
     source !== undefined && !Token.isUnresolved(source) && !sources.includes(source)
-  const errors = (definition?.events ?? props.events ?? [])
+  const errors = listedEvents
     .filter((event) => isMissing(readEventSource(event)))
     .map(
       (event) =>
@@ -78,8 +78,8 @@ function validateNamedSources(props: SourceProps, { sources, definition }: Sourc
 }
 
 /** Positions and message groups have no source, so two services' aggregates could be taken for one. */
-function keepsOrder({ rule }: SourceProps, { definition, hold, fifo }: SourceSettings): boolean {
-  return (definition?.order ?? hold) !== undefined || (fifo && rule === undefined)
+function keepsOrder({ rule }: SourceProps, { order, hold, fifo }: SourceSettings): boolean {
+  return (order ?? hold) !== undefined || (fifo && rule === undefined)
 }
 
 function validateOneService(props: SourceProps, settings: SourceSettings): string[] {

@@ -67,7 +67,7 @@ interface MonitoringOutbox extends OutboxMetrics {
   readonly monitoring?: { monitorConsumer(consumer: MonitoredConsumer): unknown }
 }
 
-interface DefinedConsumerOptions {
+export interface DefinedConsumerOptions {
   readonly outbox?: object
   readonly monitoring?: ConsumerMonitoringProps | false
 }

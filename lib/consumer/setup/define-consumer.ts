@@ -131,7 +131,7 @@ export function orderedAggregateType({ order, events, allEventsOf }: ConsumerDef
   return waits(order) ? (allEventsOf ?? events[0]?.aggregateType) : undefined
 }
 
-function waits(order: ConsumerOrder | undefined): boolean {
+export function waits(order: ConsumerOrder | undefined): boolean {
   return order !== undefined && order !== 'report'
 }
 

@@ -216,7 +216,7 @@ it("leaves the member `definition` to an app's subclass", () => {
   }
   const { stack, outbox } = setUpOutboxStack()
   const consumer = new Workflow(stack, 'Workflow', { outbox, events, handler: handlerFunction(stack) })
-  expect(messageOf(() => consumer.grantSkip(consumer.handler))).toContain('Expected `inbox` for `grantSkip`')
+  expect(consumer).toMatchObject({ definition: 'a state machine', deadLetterBucket: undefined })
 })
 
 describe('props beside a definition', () => {
