@@ -122,6 +122,20 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
   },
   {
+    without: 'keeping the events that a queue or a leftover still needs',
+    file: 'cli/commands/erase/kept-events.ts',
+    text: '[...searched, ...unlisted]',
+    instead: 'unlisted',
+    killedBy: 'cli/test/commands/erase/kept-events.unit.test.ts',
+  },
+  {
+    without: "keeping an unlisted source's events after its consumer failed",
+    file: 'cli/commands/erase/kept-events.ts',
+    text: 'isReached(one) ?',
+    instead: 'true ?',
+    killedBy: 'cli/test/commands/erase/kept-events.unit.test.ts',
+  },
+  {
     without: 'storing a dead letter before it leaves the queue',
     file: 'lib/dead-letter/keeper.ts',
     text: 'await Promise.all(moving.map(({ letter }) => bucket.add(letter)))',

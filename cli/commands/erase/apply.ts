@@ -1,24 +1,16 @@
 // Erases the places in the order in which an event moves, so an event that moves on meanwhile is still found. Only the
-// consumers of unlisted sources come earlier, because a failure there keeps events in the table and the archive.
+// consumers of unlisted sources come earlier, because a failure there keeps events in the table and the archive (`kept-events.ts`).
 
 import { groupBy } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import { searchConsumers } from './consumer-places.js'
 import { type Context, whyFailed } from './erasure.js'
-import {
-  collectKept,
-  type Finding,
-  type IsKept,
-  isReached,
-  isShown,
-  notReached,
-  selectFindings,
-} from './finding.js'
+import { type Finding, type IsKept, isShown, notReached, selectFindings } from './finding.js'
+import { findAwaitedEvents, findKeptEvents } from './kept-events.js'
 import { eraseLetters, type LettersFinding, type ReadLetters } from './letters-place.js'
 import { eraseNotices, eraseRows } from './outbox-places.js'
 import { hasUndelivered, type Result } from './result.js'
 import type { Plan, Stores } from './search.js'
-import { keepUnlistedEvents } from './unlisted-sources.js'
 
 export async function applyPlans(
   context: Context,
@@ -34,21 +26,18 @@ export async function applyPlans(
     plans.flatMap(({ places }) => [...places[place]])
   const step = (found: readonly Finding[], work: Work): Promise<readonly Finding[]> =>
     runStep(context, found, work, feedback)
-  const isAwaited = collectKept(all('queues'))
+  const isAwaited = findAwaitedEvents(plans)
 
   const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), isAwaited, feedback)
-  const erased = plans.flatMap(({ aggregate, erasure }) =>
-    selectFindings(unlisted, aggregate).map((one) =>
-      isReached(one) || feedback.isInterrupted() ? one : keepUnlistedEvents(erasure, one),
-    ),
-  )
-  const checked = [...all('folders'), ...all('queues'), ...all('former')]
-  const isKept = collectKept([...erased, ...all('listed'), ...checked])
+  const { isKept, unlisted: explained } = findKeptEvents(plans, unlisted)
+  // After an interruption, every event stays, so no source needs to be named.
+  const erased = [...(feedback.isInterrupted() ? unlisted : explained)]
   for (const rows of all('table'))
     erased.push(...(await step([rows], async () => [await eraseRows(context, rows, isKept, feedback)])))
   erased.push(...(await step(all('notices'), () => eraseNotices(context, aggregates, feedback))))
   erased.push(...(await eraseConsumers(context, all('listed'), isAwaited, feedback)))
   if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
+  const checked = [...all('folders'), ...all('queues'), ...all('former')]
   // After an interruption, the last step has already failed every aggregate.
   if (!feedback.isInterrupted()) erased.push(...checked.filter(isShown))
   return plans.map((plan) => toResult(plan, selectFindings(erased, plan.aggregate)))

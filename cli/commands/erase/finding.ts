@@ -13,7 +13,7 @@ export interface Finding {
   /** What may not be delivered yet, such as `2 dead letters`. Any entry makes the command need `--undelivered`. */
   readonly undelivered: readonly string[]
   readonly gaps: readonly Gap[]
-  /** The IDs of events that must stay in the table and the archive, or the next run would not find the gap again. */
+  /** The IDs of events that must stay in the table and the archive, for the reasons in `kept-events.ts`. */
   readonly kept?: readonly string[]
   /** Nothing is erased in this place, so the report lists the place only if it was not reached. */
   readonly isOnlyChecked?: boolean
@@ -89,10 +89,3 @@ export function selectFindings<Found extends Finding>(
 }
 
 export type IsKept = (aggregate: AggregateName, eventId: string) => boolean
-
-export function collectKept(findings: readonly Finding[]): IsKept {
-  const keepers = findings.flatMap(({ aggregate, kept = [] }) =>
-    kept.length > 0 ? { aggregate, ids: new Set(kept) } : [],
-  )
-  return (aggregate, eventId) => keepers.some((one) => one.aggregate === aggregate && one.ids.has(eventId))
-}
