@@ -112,11 +112,12 @@ describe('classifyCallError', () => {
     expect(classifyCallError(thrown)).toMatchObject({ kind: 'unavailable', error: { code: 'UnknownError' } })
   })
 
-  it('takes less than a second for an error that quotes a whole event', () => {
-    const message = `Unexpected: ${"Value '".repeat(55_000)}`
-    const start = performance.now()
-    classifyCallError(awsError('ValidationException', 400, message))
-    expect(performance.now() - start).toBeLessThan(1_000)
+  // A pattern that backtracks would take minutes for this message, and run into the test's timeout.
+  it('classifies an error that quotes a whole event', () => {
+    const quoted = classifyCallError(
+      awsError('ValidationException', 400, `Unexpected: ${"Value '".repeat(550_000)}`),
+    )
+    expect(quoted.kind).toBe(classifyCallError(awsError('ValidationException', 400, 'Unexpected')).kind)
   })
 })
 

@@ -1,5 +1,5 @@
 import { DescribeTimeToLiveCommand, GetItemCommand, UpdateTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { describeRecord, setUpTable } from '../streams/set-up-table.js'
 
 const HOUR = 3600
@@ -58,12 +58,13 @@ describe('the time-to-live sweep', () => {
     expect(await exists('order')).toBe(true)
   })
 
-  it('lets the clock skip two days in under a second if nothing expires', async () => {
+  it('lets the clock skip two days in one step if nothing expires', async () => {
     const { cloud, put } = await setUp()
     await put('order', '1')
-    const before = performance.now()
+    const step = vi.fn()
+    cloud.clock.onJump(step)
     await cloud.clock.advance('2d')
-    expect(performance.now() - before).toBeLessThan(1000)
+    expect(step).toHaveBeenCalledOnce()
   })
 })
 

@@ -7,7 +7,7 @@ import {
   LambdaClient,
   UpdateEventSourceMappingCommand,
 } from '@aws-sdk/client-lambda'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import type { StreamOptions } from '../../../cloud/index.js'
 import { setUpTable } from '../../streams/set-up-table.js'
 import { startCloud } from '../../support/start-cloud.js'
@@ -187,14 +187,15 @@ describe('an enabled stream mapping', () => {
     ])
   })
 
-  it('lets the clock skip two idle days in under a second', async () => {
+  it('lets the clock skip two idle days in one step', async () => {
     const { cloud, create, put } = await setUp()
     await create()
     await put('order', '1')
     await cloud.clock.advance('5s')
-    const before = performance.now()
+    const step = vi.fn()
+    cloud.clock.onJump(step)
     await cloud.clock.advance('2d')
-    expect(performance.now() - before).toBeLessThan(1000)
+    expect(step).toHaveBeenCalledOnce()
   })
 
   it('records the IteratorAge metric', async () => {
