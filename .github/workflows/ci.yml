@@ -13,9 +13,25 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
+  # The steps of `.ci/run`, side by side. Each also installs the packages, which must print no warning.
   check:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 30
+    strategy:
+      fail-fast: false
+      matrix:
+        step:
+          - test
+          - integration:1/4
+          - integration:2/4
+          - integration:3/4
+          - integration:4/4
+          - lint
+          - site
+          - second-engine
+          - demo
+          - releases
+          - bench
     steps:
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
@@ -25,7 +41,35 @@ jobs:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
         with:
           node-version: 22
-      - run: bash .ci/run
+      - run: bash .ci/run "$STEP"
+        env:
+          STEP: ${{ matrix.step }}
+          GRANTS_FOLDER: ${{ runner.temp }}/grants
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
+        with:
+          name: grants-${{ strategy.job-index }}
+          path: ${{ runner.temp }}/grants
+          if-no-files-found: ignore
+
+  # A grant is unused only if no shard has used it.
+  grants:
+    needs: check
+    runs-on: ubuntu-latest
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
+        with:
+          node-version: 22
+      - run: npm ci --no-audit --no-fund
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
+        with:
+          pattern: grants-*
+          merge-multiple: true
+          path: build/grants
+      - run: npx tsx scripts/unused-grants.ts build/grants
 
   # The README's commands, on every system that the DynamoDB engine is built for. `check` runs them on Linux x64.
   systems:

@@ -36,6 +36,14 @@ it.each(STEPS)('runs the step %s by its name', (step) => {
   expect(runCi([step])).toMatchObject({ status: 0, passed: expect.arrayContaining([step]) })
 })
 
+it("the workflow has each step in its matrix, or in a job of the step's own", () => {
+  const workflow = readFileSync('.github/workflows/ci.yml', 'utf8')
+  const isRun = (step: string): boolean =>
+    new RegExp(`^( +- ${step}(:1/\\d+)?| {2}${step}:)$`, 'm').test(workflow)
+  // Every step installs first.
+  expect(STEPS.filter((step) => !isRun(step))).toEqual(['install'])
+})
+
 it('runs one shard after a synth, and nothing else', () => {
   expect(runCi(['integration:2/4']).calls).toEqual([
     'npm run --silent pretest',
