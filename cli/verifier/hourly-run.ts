@@ -2,12 +2,10 @@
 //
 // 1. It reads the checkpoint: how far the check has read, and the events that are still open (`checkpoint.ts`).
 // 2. It verifies those events and the newer ones together, for as long as its time lasts (`unsettled-rows.ts`).
-// 3. It saves the next checkpoint, with the events that are open now (`open-events.ts`).
+// 3. It saves the next checkpoint (`next-checkpoint.ts`), with the events that are open now (`open-events.ts`).
 //
-// The checkpoint never passes an event that is neither settled nor stored. So it stays behind if a consumer cannot be
-// read, the time is up, or too many events are open. A run is completed if it has judged every event up to the present,
-// wherever the checkpoint stays. Any other run still reports the losses that it found. A run that is killed saves
-// nothing, and the next one does its work.
+// A run is completed if it has judged every event up to the present, wherever the checkpoint stays. Any other run still
+// reports the losses that it found. A run that is killed saves nothing, and the next one does its work.
 
 import { groupBy } from '../../lib/util/collections.js'
 import { errorLine } from '../commands/errors.js'
@@ -18,6 +16,7 @@ import type { Continuation } from '../commands/verify/continuation.js'
 import type { VerifyContext } from '../commands/verify/options.js'
 import type { Findings } from '../commands/verify/verify.js'
 import { type Checkpoint, CheckpointStore, type OpenEvent } from './checkpoint.js'
+import { nextCheckpoint } from './next-checkpoint.js'
 import { type EarlierLoss, identify, OpenEvents } from './open-events.js'
 import { listUnread, type Run, SKIPPED_MS, summarizeRun } from './run-summary.js'
 import { UnsettledRows } from './unsettled-rows.js'
@@ -62,20 +61,24 @@ export async function runHourly(
   const findings = await verifySpan({ ...context, trustsKeptKeys: true }, oldest, until, continuation)
 
   const unchecked = listUnread(findings)
-  const hasRow = (event: OpenEvent): boolean => rows.reread.has(identify(event))
+  const { readUntil, hasExpired, unscanned, reread } = rows.result()
+  const hasRow = (event: OpenEvent): boolean => reread.has(identify(event))
   carryOverUnchecked(open, last.open.filter(hasRow), findings)
-  const readUntil = unchecked.length > 0 ? since : rows.readUntil
-  const judgedUntil = Math.min(readUntil, await findFirstSurplus(findings, clock.now()))
+  const firstSurplus = await findFirstSurplus(findings, clock.now())
+  const { checkpoint, hasJudgedAll, isHeldBack } = nextCheckpoint(
+    { since, until, readUntil, hasUnreadConsumer: unchecked.length > 0, firstSurplus },
+    open,
+  )
   const next = {
     firstRunAt: last.firstRunAt,
-    ...open.toCheckpoint(judgedUntil),
+    ...checkpoint,
     lastRecorded: updateLastRecorded(context, last, findings),
   }
   const failures = [
-    ...(rows.hasExpired && stored
+    ...(hasExpired && stored
       ? ['The check was so far behind that events may have left the table unchecked.']
       : []),
-    ...(rows.unscanned ? [describeUnscanned(rows.unscanned)] : []),
+    ...(unscanned ? [describeUnscanned(unscanned)] : []),
     ...(await store.save(next).then(
       (isSaved) =>
         isSaved ? [] : ['Another run has saved its checkpoint meanwhile, so this run saved none.'],
@@ -83,14 +86,14 @@ export async function runHourly(
     )),
   ]
   const { events, missing } = summarizeRun(findings)
-  const completed = unchecked.length + failures.length === 0 && judgedUntil >= until
+  const completed = unchecked.length + failures.length === 0 && hasJudgedAll
   return {
     findings,
     summary: { events, missing: missing + open.earlierLosses.length, completed, unchecked },
     notes: [
       ...describeEarlierLosses(open.earlierLosses),
       ...describeGone(last.open.filter((event) => !hasRow(event))),
-      ...(next.until < readUntil ? [describeOverflow(next, open)] : []),
+      ...(isHeldBack ? [describeOverflow(next, open)] : []),
       ...failures,
     ],
   }

@@ -33,8 +33,9 @@ const STATE_OF_UNKNOWN: Readonly<Record<UnknownCode, State>> = {
   formerSource: 'open',
   deploying: 'open',
   noRecords: 'optional',
-  // These have no result yet, so `hourly-run.ts` keeps the checkpoint before them.
+  // Such an event has no result yet, so `next-checkpoint.ts` stops before it.
   tooMany: 'settled',
+  // No later run could tell more about these.
   noInbox: 'settled',
   bareEvent: 'settled',
   inboxExpired: 'settled',

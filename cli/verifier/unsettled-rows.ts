@@ -39,22 +39,31 @@ interface Plan {
   readonly clock: Clock
 }
 
-/** The fields are final after the last page. */
-export class UnsettledRows {
+interface RowsRead {
   /** The rows that were published before this time have been read. */
   readUntil: number
   /** Whether rows may have left the table before any run had read them. */
-  hasExpired = false
+  hasExpired: boolean
   /** The time that was passed over, because only a long scan could find its rows. */
   unscanned?: Span
   /** The open events that still have a row. The others were erased or archived. */
-  readonly reread: Set<string> = new Set()
+  readonly reread: Set<string>
+}
+
+export class UnsettledRows {
+  /** It grows while the pages are read. */
   readonly gaps: string[] = []
   readonly #plan: Plan
+  readonly #read: RowsRead
 
   constructor(plan: Plan) {
     this.#plan = plan
-    this.readUntil = plan.since
+    this.#read = { readUntil: plan.since, hasExpired: false, reread: new Set() }
+  }
+
+  /** Call it after the last page. */
+  result(): Readonly<RowsRead> {
+    return this.#read
   }
 
   /** @throws CliError, the SDK's error */
@@ -63,15 +72,15 @@ export class UnsettledRows {
     const keys = open.map((event) => rowKey(event, deployment.outbox.keys))
     const rows = await publishedRows(deployment, { since: 0, until: clock.now(), clock })
     for await (const page of rows.pagesOf([keys])) {
-      for (const event of page) this.reread.add(identify(event))
+      for (const event of page) this.#read.reread.add(identify(event))
       yield page
     }
     // A checkpoint that was held back has missing events after its end.
     for await (const page of this.#readSlices(deployment))
-      yield page.filter((event) => !this.reread.has(identify(event)))
-    if (this.readUntil < until)
+      yield page.filter((event) => !this.#read.reread.has(identify(event)))
+    if (this.#read.readUntil < until)
       this.gaps.push(
-        `Events published since ${isoTime(this.readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, see docs/nightly-check.md#cost-and-size.`,
+        `Events published since ${isoTime(this.#read.readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, see docs/nightly-check.md#cost-and-size.`,
       )
   }
 
@@ -80,16 +89,16 @@ export class UnsettledRows {
     const periods = await readRetentionPeriods(deployment, clock.now())
     // No retention is known for the time before the outbox existed, so each slice of it would read the whole index.
     const createdAt = Math.min(...periods.map(({ from }) => from))
-    this.readUntil = Math.max(since, createdAt)
+    this.#read.readUntil = Math.max(since, createdAt)
     const unindexedUntil = Math.max(...periods.filter(({ isIndexed }) => !isIndexed).map(({ to }) => to))
-    for (let length = FIRST_SLICE_MS; this.readUntil < until; ) {
-      const from = this.readUntil
+    for (let length = FIRST_SLICE_MS; this.#read.readUntil < until; ) {
+      const from = this.#read.readUntil
       // A scan costs the same for any range.
       const needsScan = !isAllIndexed(periods, from, clock.now())
       const to = Math.min(until, needsScan ? unindexedUntil + 1 : from + length) - 1
       if (needsScan && !(await isSmallTable(deployment))) {
-        this.unscanned = { from, to }
-        this.readUntil = to + 1
+        this.#read.unscanned = { from, to }
+        this.#read.readUntil = to + 1
         continue
       }
       const rows = await publishedRows(deployment, { since: from, until: to, clock })
@@ -99,8 +108,8 @@ export class UnsettledRows {
         events += page.length
         yield page
       }
-      this.readUntil = to + 1
-      this.hasExpired ||= expiredSpans(periods, { from, to }, clock.now()).length > 0
+      this.#read.readUntil = to + 1
+      this.#read.hasExpired ||= expiredSpans(periods, { from, to }, clock.now()).length > 0
       this.gaps.push(...rows.gaps.filter((gap) => !this.gaps.includes(gap)))
       if (events < SLICE_EVENTS) length = Math.min(length * SLICE_GROWTH, LONGEST_SLICE_MS)
     }

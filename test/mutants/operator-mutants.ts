@@ -122,6 +122,27 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
   },
   {
+    without: 'holding the checkpoint for a consumer that could not be read',
+    file: 'cli/verifier/next-checkpoint.ts',
+    text: 'progress.hasUnreadConsumer ?',
+    instead: 'false ?',
+    killedBy: 'cli/test/verifier/next-checkpoint.unit.test.ts',
+  },
+  {
+    without: 'holding the checkpoint before events that were not judged',
+    file: 'cli/verifier/next-checkpoint.ts',
+    text: 'Math.min(readUntil, progress.firstSurplus)',
+    instead: 'readUntil',
+    killedBy: 'cli/test/verifier/next-checkpoint.unit.test.ts',
+  },
+  {
+    without: 'holding the checkpoint before an open event that does not fit',
+    file: 'cli/verifier/open-events.ts',
+    text: '!stored.has(identify(event))',
+    instead: 'false',
+    killedBy: 'cli/test/verifier/next-checkpoint.unit.test.ts',
+  },
+  {
     without: 'keeping the events that a queue or a leftover still needs',
     file: 'cli/commands/erase/kept-events.ts',
     text: '[...searched, ...unlisted]',

@@ -42,6 +42,6 @@ export interface AlarmPlan {
    * @default TreatMissingData.NOT_BREACHING
    */
   readonly missing?: TreatMissingData
-  /** Leaves the alarm out of a full stack, as this kind of loss. Set it on every new alarm that existing apps get. */
+  /** Leaves the alarm out of a full stack, as this kind of loss. It is for the alarms that an upgrade once added unasked. */
   readonly givesWay?: 'newDeadLetters' | 'stalled'
 }
