@@ -4,7 +4,7 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node'
 const LONG = [
   'test/mutants/mutants.int.test.ts',
   'test/docs/getting-started.int.test.ts',
-  'test/scripts/chaos.int.test.ts',
+  'test/chaos/chaos.int.test.ts',
   'test/consumer/settle/retry.int.test.ts',
   'test/operations/procedures.int.test.ts',
   'cli/test/commands/accept/accept.local.int.test.ts',

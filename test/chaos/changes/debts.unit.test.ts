@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import type { Shapes } from '../../../../scripts/chaos/changes/consumers.js'
-import { Debts } from '../../../../scripts/chaos/changes/debts.js'
-import { byConsumer } from '../../../../scripts/chaos/protocol.js'
+import { byConsumer } from '../protocol.js'
+import type { Shapes } from './consumers.js'
+import { Debts } from './debts.js'
 
 const ALL: Shapes = byConsumer(() => ({}))
 const REMOVED: Shapes = { ...ALL, Fifo: { isRemoved: true } }

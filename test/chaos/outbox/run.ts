@@ -1,6 +1,6 @@
 import { Ledger } from 'serverless-outbox/local'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
-import { Operator } from '../../demo/operator.js'
+import { Operator } from '../../../scripts/demo/operator.js'
 import { WriterClients } from '../clients.js'
 import { FailingEntries, Outage } from '../faults.js'
 import { Load } from '../load.js'

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest'
-import { HOUR } from '../../../local/cloud/time/clock.js'
-import { LossChecks } from '../../../scripts/chaos/losses/checks.js'
-import { HourlyChecks, type HourlyReading } from '../../../scripts/chaos/losses/hourly-checks.js'
-import { byConsumer } from '../../../scripts/chaos/protocol.js'
+import { HOUR } from '../../local/cloud/time/clock.js'
+import { LossChecks } from './losses/checks.js'
+import { HourlyChecks, type HourlyReading } from './losses/hourly-checks.js'
+import { byConsumer } from './protocol.js'
 
 const forHold = (eventIds: string) => byConsumer((name) => (name === 'Hold' ? [...eventIds] : []))
 const alarm = (isRinging: boolean, since = 0, section = 'events-missing') => ({

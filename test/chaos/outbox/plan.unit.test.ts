@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { makePlan } from '../../../../scripts/chaos/outbox/plan.js'
+import { makePlan } from './plan.js'
 
 describe('makePlan', () => {
   it('makes the same plan for the same seed, and a different one for another seed', () => {

@@ -1,6 +1,6 @@
 import type { LocalCloud, ResourceChange } from 'serverless-outbox/local'
 import { MINUTE } from '../../../local/cloud/time/clock.js'
-import { Operator } from '../../demo/operator.js'
+import { Operator } from '../../../scripts/demo/operator.js'
 import { WriterClients } from '../clients.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'

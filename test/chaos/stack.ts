@@ -13,8 +13,8 @@ import {
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { type DeployOptions, LocalCloud } from 'serverless-outbox/local'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
-import type { OutboxOutputs } from '../demo/operator.js'
-import { handlerBundle } from '../handler-bundle.js'
+import type { OutboxOutputs } from '../../scripts/demo/operator.js'
+import { handlerBundle } from '../../scripts/handler-bundle.js'
 import type { Bus } from './options.js'
 
 /** Construct paths of the functions. */
@@ -78,7 +78,7 @@ async function synthChaosStack(
     relay: { maxRecordAge: Duration.minutes(RELAY_GIVES_UP_MINUTES) },
     ...props,
   })
-  const writer = chaosFunction(stack, 'Writer', await bundle('scripts/chaos/writer.ts'))
+  const writer = chaosFunction(stack, 'Writer', await bundle('test/chaos/writer.ts'))
   outbox.grantWrite(writer)
   outbox.table.grant(writer, 'dynamodb:GetItem')
   await addTargets(outbox, bundle)
@@ -113,7 +113,7 @@ export const LEDGER_QUEUE = 'Chaos/Outbox/Ledger/Queue'
 
 /** Sends every event to the ledger's queue, on either bus. The ledger sees each message arrive, so nothing reads them. */
 export async function addLedger(outbox: TransactionalOutbox, bundle: Bundle): Promise<void> {
-  const handler = chaosFunction(Stack.of(outbox), 'NeverInvoked', await bundle('scripts/chaos/protocol.ts'))
+  const handler = chaosFunction(Stack.of(outbox), 'NeverInvoked', await bundle('test/chaos/protocol.ts'))
   const { mapping } = outbox.addConsumer('Ledger', { allEvents: true, handler })
   const resource = mapping.node.defaultChild as CfnEventSourceMapping
   resource.enabled = false

@@ -1,19 +1,13 @@
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { notice } from '../../../lib/dead-letter/notice.js'
-import { DEFAULT_KEYS } from '../../../lib/environment.js'
-import { newRow } from '../../../lib/store/row.js'
-import { TransitionStatements } from '../../../lib/store/transition-writes.js'
-import { TRANSITIONS, type TransitionName, type TransitionValues } from '../../../lib/store/transitions.js'
-import {
-  committedEvents,
-  eventIdOf,
-  eventIdOfNotice,
-  markedEvents,
-  sentEvents,
-} from '../../../scripts/chaos/parse-calls.js'
-import { makeDeath } from '../../support/delivery/dead-letters.js'
-import { thingHappened } from '../../support/events.js'
+import { notice } from '../../lib/dead-letter/notice.js'
+import { DEFAULT_KEYS } from '../../lib/environment.js'
+import { newRow } from '../../lib/store/row.js'
+import { TransitionStatements } from '../../lib/store/transition-writes.js'
+import { TRANSITIONS, type TransitionName, type TransitionValues } from '../../lib/store/transitions.js'
+import { makeDeath } from '../support/delivery/dead-letters.js'
+import { thingHappened } from '../support/events.js'
+import { committedEvents, eventIdOf, eventIdOfNotice, markedEvents, sentEvents } from './parse-calls.js'
 
 // The chaos run parses the outbox's raw calls. If their format changes, these tests fail. Otherwise the run could
 // silently allow too many duplicates.

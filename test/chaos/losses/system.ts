@@ -1,5 +1,5 @@
 import type { Verification } from '../../../cli/commands/verify/verification.js'
-import { Operator } from '../../demo/operator.js'
+import { Operator } from '../../../scripts/demo/operator.js'
 import { WriterClients } from '../clients.js'
 import { answerHandler } from '../consumers.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName, type PlannedWrite } from '../protocol.js'

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { planRounds } from '../../../../scripts/chaos/changes/plan.js'
+import { planRounds } from './plan.js'
 
 const SEEDS = Array.from({ length: 20 }, (_, seed) => seed)
 

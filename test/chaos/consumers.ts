@@ -83,7 +83,7 @@ export async function addChaosConsumer(
     billingMode: BillingMode.PAY_PER_REQUEST,
     timeToLiveAttribute: 'expiresAt',
   })
-  const code = await bundle('scripts/chaos/handlers/handler.ts')
+  const code = await bundle('test/chaos/handlers/handler.ts')
   const handler = chaosFunction(stack, `${prefix}Handler`, code, timeout)
   handler.addEnvironment(CONSUMER_VARIABLE, name)
   table.grant(handler, 'dynamodb:UpdateItem')

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { verifyReport } from '../../../../cli/commands/verify/report.js'
-import { describeReason } from '../../../../cli/commands/verify/unknown-reasons.js'
-import { NO_EVENTS } from '../../../../cli/commands/verify/verification.js'
-import { replaysAfter, type Window } from '../../../../scripts/chaos/changes/on-call.js'
+import { verifyReport } from '../../../cli/commands/verify/report.js'
+import { describeReason } from '../../../cli/commands/verify/unknown-reasons.js'
+import { NO_EVENTS } from '../../../cli/commands/verify/verification.js'
+import { replaysAfter, type Window } from './on-call.js'
 
 const WINDOW: Window = { began: '2026-01-01T09:00:00.000Z', ended: '2026-01-01T09:01:00.000Z' }
 const NOW = '2026-01-01T09:03:00.000Z'

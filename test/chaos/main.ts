@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process'
-import { untilInterrupted } from '../cli/commands/interrupt.js'
-import { chaosCommand } from './chaos/command.js'
-import { goOffline } from './offline/environment.js'
+import { untilInterrupted } from '../../cli/commands/interrupt.js'
+import { goOffline } from '../../scripts/offline/environment.js'
+import { chaosCommand } from './command.js'
 
 goOffline()
 

@@ -1,10 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import {
-  type ConsumerObservations,
-  checkHandlers,
-  waitForEmptyQueues,
-} from '../../../../scripts/chaos/handlers/checks.js'
-import { byConsumer, type ConsumerName } from '../../../../scripts/chaos/protocol.js'
+import { byConsumer, type ConsumerName } from '../protocol.js'
+import { type ConsumerObservations, checkHandlers, waitForEmptyQueues } from './checks.js'
 
 const detail = (eventId: string) => `{"id":"${eventId}"}`
 const committed = new Map(

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { chaosCommand } from '../../../scripts/chaos/command.js'
-import { parseOptions } from '../../../scripts/chaos/options.js'
+import { chaosCommand } from './command.js'
+import { parseOptions } from './options.js'
 
 describe('chaos options', () => {
   it('default to 500 events, 20 kills and a new seed each time', () => {

@@ -1,14 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import {
-  type Alarm,
-  type Ending,
-  Judge,
-  type Place,
-  type Signs,
-  verdictOf,
-  type Waiting,
-} from '../../../../scripts/chaos/changes/checks.js'
-import { byConsumer } from '../../../../scripts/chaos/protocol.js'
+import { byConsumer } from '../protocol.js'
+import { type Alarm, type Ending, Judge, type Place, type Signs, verdictOf, type Waiting } from './checks.js'
 
 const BUS: Place = { kind: 'bus', consumerName: 'Fifo' }
 const QUEUE: Place = { kind: 'queue', consumerName: 'Fifo' }

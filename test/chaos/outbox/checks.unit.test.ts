@@ -1,11 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type {
-  CommittedEvent,
-  Observations,
-  ObservedArrival,
-  ObservedInvocation,
-} from '../../../../scripts/chaos/outbox/checks.js'
-import { checkOutbox, duplicateBounds } from '../../../../scripts/chaos/outbox/checks.js'
+import type { CommittedEvent, Observations, ObservedArrival, ObservedInvocation } from './checks.js'
+import { checkOutbox, duplicateBounds } from './checks.js'
 
 interface InvocationOptions {
   readonly begin?: number

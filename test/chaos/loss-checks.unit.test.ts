@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { LossChecks } from '../../../scripts/chaos/losses/checks.js'
-import { byConsumer } from '../../../scripts/chaos/protocol.js'
+import { LossChecks } from './losses/checks.js'
+import { byConsumer } from './protocol.js'
 
 const effects = (eventIds: string) => [...eventIds].map((eventId) => ({ eventId, consumerName: '' }))
 

@@ -1,7 +1,7 @@
 import type { LocalCloud } from 'serverless-outbox/local'
 import { run } from '../../cli/commands/run.js'
 import { systemClock } from '../../lib/util/clock.js'
-import { runCommand } from '../demo/operator.js'
+import { runCommand } from '../../scripts/demo/operator.js'
 
 /**
  * Runs an `outbox` command in the cloud's time. While the command waits, that time passes.

@@ -1,7 +1,7 @@
 import type { LocalCloud } from 'serverless-outbox/local'
 import { KEEPER_INTERVAL } from '../../../lib/cdk/schedule.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
-import { Operator, runCommand } from '../../demo/operator.js'
+import { Operator, runCommand } from '../../../scripts/demo/operator.js'
 import { WriterClients } from '../clients.js'
 import { pathsOf } from '../consumers.js'
 import { FailingEntries } from '../faults.js'
