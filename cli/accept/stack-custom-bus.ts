@@ -7,23 +7,22 @@ import { chain } from '../../lib/cdk/synth/deployment-order.js'
 import { TransactionalOutbox } from '../../lib/cdk/transactional-outbox.js'
 import { BLOCKING, SUBSCRIBER_TYPE, sourceOf, subscriberProperties } from './checks/custom-bus/experiment.js'
 import { SOURCE } from './probe/protocol.js'
+import { CONSUMERS } from './probe/service.js'
 import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
 
 /** Adds what the checks of the custom event bus need. They all share one bus, because an account may have only five. */
 export function addCustomBusResources(stack: Stack): void {
   const outbox = new TransactionalOutbox(stack, 'Main', { source: SOURCE, customEventBus: true })
   const bus = outbox.customEventBus as CustomEventBus
-  const common = { inbox: true, maxConcurrency: 2 } as const
-  const standard = outbox.addConsumer('Standard', {
+  const common = { maxConcurrency: 2 }
+  const standard = outbox.addConsumer(CONSUMERS.standard, {
     ...common,
     handler: probeFunction(stack, 'StandardConsumer'),
-    events: ['Standard'],
     startFrom: 'earliest',
   })
-  const fifo = outbox.addConsumer('Fifo', {
+  const fifo = outbox.addConsumer(CONSUMERS.fifo, {
     ...common,
     handler: probeFunction(stack, 'FifoConsumer'),
-    events: ['Fifo'],
     fifo: true,
   })
   recordEffects(standard)

@@ -28,7 +28,7 @@ export function probeFunction(scope: Construct, id: string, role?: IRole): Lambd
 /** Lets a consumer's probe record its effects. Adds the outputs `<name>Inbox`, `<name>Queue` and `<name>DeadLetters`. */
 export function recordEffects(consumer: OutboxConsumer): void {
   const { consumerName, handler, inboxTable, queue, deadLetterQueue } = consumer
-  if (inboxTable === undefined) throw new TypeError(`The consumer ${consumerName} needs \`inbox: true\`.`)
+  if (inboxTable === undefined) throw new TypeError(`The consumer ${consumerName} needs an inbox.`)
   // Grant only these keys, so that the inbox itself has to work with the permissions that the construct grants.
   Grant.addToPrincipal({
     grantee: handler,

@@ -11,7 +11,7 @@ import { OUTBOX_INDEX } from '../../lib/cdk/table/table.js'
 import { TransactionalOutbox } from '../../lib/cdk/transactional-outbox.js'
 import { DEFAULT_TTL_ATTRIBUTE } from '../../lib/environment.js'
 import { GIVE_UP_SECONDS, SOURCE } from './probe/protocol.js'
-import { VERIFIED } from './probe/service.js'
+import { CONSUMERS, DISCONNECTED } from './probe/service.js'
 import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
 
 /** Every way to write an item. */
@@ -59,11 +59,10 @@ function mainOutbox(stack: Stack): TransactionalOutbox {
   const outbox = new TransactionalOutbox(stack, 'Main', { source: SOURCE, archive: true })
   const retry = { giveUpAfter: Duration.seconds(GIVE_UP_SECONDS) }
   // A new account runs only ten functions at once, and cannot reserve any of them.
-  const common = { inbox: true, maxConcurrency: 2, retry } as const
-  const standard = outbox.addConsumer('Standard', {
+  const common = { maxConcurrency: 2, retry }
+  const standard = outbox.addConsumer(CONSUMERS.ordered, {
     ...common,
     handler: probeFunction(stack, 'StandardConsumer'),
-    allEventsOf: 'Standard',
     hold: { deadline: Duration.minutes(80), retryAfter: Duration.seconds(5) },
   })
   recordEffects(standard)
@@ -77,10 +76,9 @@ function mainOutbox(stack: Stack): TransactionalOutbox {
     StandardStalled: outbox.monitoring?.monitorConsumer(standard).consumerStalled.alarmName,
   })
   recordEffects(
-    outbox.addConsumer('Fifo', {
+    outbox.addConsumer(CONSUMERS.fifo, {
       ...common,
       handler: probeFunction(stack, 'FifoConsumer'),
-      events: ['Fifo'],
       fifo: true,
     }),
   )
@@ -128,19 +126,17 @@ function pausedOutbox(stack: Stack): TransactionalOutbox {
 /** No other check uses this consumer, because the nightly check hides the dead letters that it reads. */
 function addVerifiedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
   const handler = probeFunction(stack, 'VerifiedConsumer')
-  recordEffects(outbox.addConsumer(VERIFIED, { handler }))
+  recordEffects(outbox.addConsumer(CONSUMERS.verified, { handler }))
   addOutputs(stack, {
     Verifier: outbox.nightlyCheck?.verifierFunction.functionName,
     EventsMissing: outbox.monitoring?.alarms.eventsMissing?.alarmName,
   })
 }
 
-/** A check breaks its rule. It has `retry`, because that gives it a keeper. */
+/** A check breaks its rule, which its keeper must notice. */
 function addDisconnectedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
-  const consumer = outbox.addConsumer('Disconnected', {
+  const consumer = outbox.addConsumer(DISCONNECTED, {
     handler: probeFunction(stack, 'DisconnectedConsumer'),
-    events: ['Disconnected'],
-    retry: {},
   })
   addOutputs(stack, {
     DisconnectedRule: consumer.rule.ruleArn,
@@ -149,7 +145,7 @@ function addDisconnectedConsumer(stack: Stack, outbox: TransactionalOutbox): voi
   })
 }
 
-/** Its mapping is disabled, so its queue holds whatever a check leaves there. */
+/** Its mapping is disabled, so its queue holds whatever a check leaves there. It has the older form, for `maxReceiveCount`. */
 function addStoppedConsumer(stack: Stack, outbox: TransactionalOutbox): void {
   const consumer = outbox.addConsumer('Stopped', {
     handler: probeFunction(stack, 'StoppedConsumer'),

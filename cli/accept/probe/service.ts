@@ -2,15 +2,16 @@ import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { createConsumer } from '../../../lib/consumer/create-consumer.js'
 import { RetryLaterError } from '../../../lib/consumer/message/handler-errors.js'
-import { type ConsumedEvent, on } from '../../../lib/consumer/message/subscription.js'
+import type { ConsumedEvent } from '../../../lib/consumer/message/subscription.js'
 import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { defineEvent } from '../../../lib/event/define-event.js'
-import type { OutboxEvent } from '../../../lib/event/event-types.js'
+import type { ConsumedDefinition, OutboxEvent } from '../../../lib/event/event-types.js'
 import { Outbox } from '../../../lib/outbox/outbox.js'
 import type { Transaction } from '../../../lib/outbox/transaction.js'
 import type { InvocationContext } from '../../../lib/util/clock.js'
 import {
+  type AggregateType,
   type CommitRequest,
   type CommittedEvent,
   type Effect,
@@ -33,10 +34,24 @@ const DEFINITIONS = {
   Fifo: defineEvent('Fifo', { version: 1, aggregateType: 'Fifo', schema }),
 }
 
-const verified = defineConsumer('Verified', { events: [DEFINITIONS.Fifo], effects: 'transaction' })
+type RecordingConsumer = ConsumerDefinition<ConsumedDefinition, 'transaction'>
 
-/** The nightly check's consumer. `verify` can prove a loss only for a consumer with a definition. */
-export const VERIFIED: ConsumerDefinition = verified
+const recording = (name: string, type: AggregateType, order?: 'fromFirst'): RecordingConsumer =>
+  defineConsumer(name, { events: [DEFINITIONS[type]], effects: 'transaction', order })
+
+/** The consumers whose handler records each event. On the classic bus, `Standard` is ordered. */
+export const CONSUMERS: Readonly<Record<'ordered' | 'standard' | 'fifo' | 'verified', RecordingConsumer>> = {
+  ordered: recording('Standard', 'Standard', 'fromFirst'),
+  standard: recording('Standard', 'Standard'),
+  fifo: recording('Fifo', 'Fifo'),
+  verified: recording('Verified', 'Fifo'),
+}
+
+/** No event of its type is ever sent, so its handler never runs. */
+export const DISCONNECTED: ConsumerDefinition = defineConsumer('Disconnected', {
+  events: [defineEvent('Disconnected', { version: 1, aggregateType: 'Disconnected', schema })],
+  effects: 'repeatable',
+})
 
 export async function commit(
   client: DynamoDBDocumentClient,
@@ -82,16 +97,16 @@ export interface QueueBatch {
 
 export type QueueHandler = (batch: QueueBatch, context: InvocationContext) => Promise<unknown>
 
-/** Creates a consumer that records each event it handles. It holds early events back if its construct has `hold`. */
+/** Creates the consumer that this function's construct was given. */
 export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler {
-  if (process.env[ENVIRONMENT.consumerName] === verified.name)
-    return createConsumer(verified, { Fifo: recordEffect })
-  const inbox = { effects: 'transaction', client } as const
-  const standard = on(DEFINITIONS.Standard, recordEffect)
-  const consume =
-    process.env[ENVIRONMENT.holdDeadlineSeconds] === undefined
-      ? createConsumer({ inbox, events: [standard, on(DEFINITIONS.Fifo, recordEffect)] })
-      : createConsumer({ inbox, events: [standard], allEventsOf: 'Standard', hold: { start: 'first' } })
+  const isOrdered = process.env[ENVIRONMENT.holdDeadlineSeconds] !== undefined
+  const definition = Object.values(CONSUMERS).find(
+    ({ name, order }) =>
+      name === process.env[ENVIRONMENT.consumerName] && isOrdered === (order !== undefined),
+  )
+  if (definition === undefined) throw new TypeError('This probe is not one of the recording consumers.')
+  const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, recordEffect]))
+  const consume = createConsumer(definition, handlers, { client })
   const TableName = process.env[ENVIRONMENT.inboxTableName]
   return async (batch, context) => {
     const response = await consume(batch, context)
