@@ -211,7 +211,7 @@ export function parseRedriveEnvironment(environment: Environment): RedriveEnviro
   }
 }
 
-/** The settings of the nightly or hourly check. */
+/** The settings of the scheduled check. */
 interface VerifierEnvironment {
   readonly stack: string
   readonly name: string

@@ -252,7 +252,7 @@ export class TransactionalOutbox extends OutboxMetrics {
   /**
    * Lets a role run `outbox verify`, but not `--resend`. The role can read events and dead letters, and cannot send or
    * delete any. Like `grantOnCall`, it covers the app's consumers in every stack. If the outbox has `verify`, the role
-   * can also start the nightly or hourly check and read its log.
+   * can also start the scheduled check and read its log.
    *
    * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
    */

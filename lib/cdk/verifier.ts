@@ -1,4 +1,4 @@
-// The nightly or hourly check: a scheduled function that runs `outbox verify`. Its handler is in cli/verifier.
+// The scheduled check: a function that runs `outbox verify` each night or each hour. Its handler is in cli/verifier.
 
 import { Aws, Duration, Lazy, Names, Stack, Token } from 'aws-cdk-lib'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
@@ -25,7 +25,7 @@ import {
   validationError,
 } from './synth/validation.js'
 
-/** Settings of the nightly or hourly check. */
+/** Settings of the scheduled check. */
 export interface VerifyProps {
   /**
    * Runs the check each hour. A run reads the new events, and those whose result is still open, so it keeps up with a
@@ -53,7 +53,7 @@ export interface VerifyProps {
   readonly memorySize?: number
 }
 
-/** The nightly or hourly check of an outbox. */
+/** The scheduled check of an outbox. */
 export interface NightlyCheck {
   /** Runs the check. Invoke it without a payload to start a run by hand. */
   readonly verifierFunction: LambdaFunction

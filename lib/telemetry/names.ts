@@ -86,7 +86,7 @@ export const METRICS_BY_EVENT_TYPE: readonly MetricByEventType[] = [
   METRIC.givenUp,
 ]
 
-/** The metrics of the nightly or hourly check. Their dimension is the outbox's name. */
+/** The metrics of the scheduled check. Their dimension is the outbox's name. */
 export const VERIFY_METRIC = {
   /** Gauge: the missing events that a run found. A run that could not check everything reports no 0. */
   missing: 'EventsMissing',

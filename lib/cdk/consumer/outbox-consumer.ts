@@ -292,7 +292,7 @@ export class OutboxConsumer extends ConsumerMetrics {
   }
 
   /**
-   * Lets `outbox verify` check this consumer, for example in another app's nightly or hourly check. The role can then
+   * Lets `outbox verify` check this consumer, for example in another app's scheduled check. The role can then
    * read the consumer's dead letters and inbox, and its stack's events. `outbox.grantVerify` and the `verify` prop
    * already cover the consumers of their own app.
    *

@@ -1,4 +1,4 @@
-// The two alarms of the nightly or hourly check.
+// The two alarms of the scheduled check.
 
 import { Duration } from 'aws-cdk-lib'
 import {

@@ -7,7 +7,7 @@ export type Deliveries = Readonly<Record<ConsumerName, readonly string[]>>
 
 export const NOTHING: Deliveries = byConsumer(() => [])
 
-/** The runbook's sections for the alarms of the nightly or hourly check. */
+/** The runbook's sections for the alarms of the scheduled check. */
 export const CHECK_ALARMS = { missing: 'events-missing', failing: 'verify-failing' } as const
 
 export interface LossesResult {

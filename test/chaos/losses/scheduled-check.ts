@@ -1,4 +1,4 @@
-// Reads what the nightly or hourly check has found: its summaries, its alarms and its checkpoint.
+// Reads what the scheduled check has found: its summaries, its alarms and its checkpoint.
 
 import type { LocalCloud } from 'serverless-outbox/local'
 import { awsClients } from '../../../cli/commands/shared/aws/clients.js'
