@@ -4,7 +4,7 @@ import { CfnFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { CfnLogGroup, LogGroup, LogGroupClass } from 'aws-cdk-lib/aws-logs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpOlderConsumerStack } from '../support/cdk/consumer-stack.js'
 import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
 import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
@@ -65,7 +65,7 @@ it.each([
     const environment = { OWN: 'x'.repeat(bytes) }
     const writing = setUpOutboxStack()
     writing.outbox.grantWrite(handlerFunction(writing.stack, 'Writer', { environment }))
-    const consuming = setUpConsumerStack((stack) => ({
+    const consuming = setUpOlderConsumerStack((stack) => ({
       handler: handlerFunction(stack, 'Handler', { environment }),
     }))
     expect(warningsOf(writing.stack)).toEqual(warnings)
@@ -74,7 +74,7 @@ it.each([
 )
 
 it('warns about each function whose metrics an aspect drops by raising the log level', () => {
-  const { stack } = setUpConsumerStack({ retry: true })
+  const { stack } = setUpOlderConsumerStack({ retry: true })
   Aspects.of(stack).add({
     visit: (construct) => {
       if (construct instanceof CfnFunction)
@@ -106,7 +106,7 @@ it('warns about a log level that only the deployment knows, and not about JSON l
 })
 
 it('warns about each function whose log group an aspect puts in the class Infrequent Access', () => {
-  const { stack } = setUpConsumerStack((scope) => ({
+  const { stack } = setUpOlderConsumerStack((scope) => ({
     retry: true,
     handler: handlerFunction(scope, 'Handler', { logGroup: new LogGroup(scope, 'Logs') }),
   }))

@@ -1,8 +1,8 @@
 import { Duration } from 'aws-cdk-lib'
 import { isOutboxError } from 'serverless-outbox'
 import { expect, it } from 'vitest'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 it.each<[string, UntypedProps, string]>([
   [
@@ -31,20 +31,20 @@ it.each<[string, UntypedProps, string]>([
     'Expected no `maxBatchingWindow` with `fifo`: Lambda does not support it for FIFO queues. Leave it out.',
   ],
 ])('rejects %s', (_, props, error) => {
-  expect(consumerErrors(props)).toEqual([error])
+  expect(olderConsumerErrors(props)).toEqual([error])
 })
 
 it.each<[string, UntypedProps]>([
   ['the longest `consumerName`', { consumerName: 'a'.repeat(64) }],
   ['the longest `retention`', { retention: Duration.days(14) }],
 ])('accepts %s', (_, props) => {
-  expect(setUpConsumerStack(props).template).not.toThrow()
+  expect(setUpOlderConsumerStack(props).template).not.toThrow()
 })
 
 it('reports all errors in one INVALID_CONFIGURATION error', () => {
   let caught: unknown
   try {
-    setUpConsumerStack({ events: [], consumerName: '#', batchSize: 0 })
+    setUpOlderConsumerStack({ events: [], consumerName: '#', batchSize: 0 })
   } catch (error) {
     caught = error
   }
@@ -63,5 +63,5 @@ it.each<[Record<string, unknown>, string]>([
   [{ events: 'OrderPaid' }, '`events` to be an array'],
   [{ events: [undefined] }, '`events[0]` to be an event type or a definition'],
 ])('names the prop whose type is wrong in %j', (props, text) => {
-  expect(() => setUpConsumerStack(props)).toThrow(configurationError(text))
+  expect(() => setUpOlderConsumerStack(props)).toThrow(configurationError(text))
 })

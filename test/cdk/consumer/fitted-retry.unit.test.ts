@@ -5,7 +5,7 @@ import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-cons
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 const withTimeout =
   (seconds: number, props: UntypedProps = {}) =>
@@ -60,6 +60,8 @@ describe("the default times of a definition's retries", () => {
 
   it('do not apply to the older form', () => {
     const props = withTimeout(14 * 60, { allEventsOf: 'Order', inbox: true, hold: {}, retry: true })
-    expect(consumerErrors(props)).toEqual([expect.stringContaining('Expected `retention` to be more than')])
+    expect(olderConsumerErrors(props)).toEqual([
+      expect.stringContaining('Expected `retention` to be more than'),
+    ])
   })
 })

@@ -23,7 +23,7 @@ import { parseSubscribed, subscribedText } from '../../../lib/subscribed-variabl
 import {
   type ConsumerStackSetup,
   handlerFunction,
-  setUpConsumerStack,
+  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import {
@@ -35,12 +35,12 @@ import {
   variablesRead,
   warningsOf,
 } from '../../support/cdk/outbox-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
 
 const handlerVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
-  variables(setUpConsumerStack(props).template(), 'Handler')
+  variables(setUpOlderConsumerStack(props).template(), 'Handler')
 
 const queueVariable = {
   OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: expect.stringContaining('OutboxShippingQueue'),
@@ -102,7 +102,9 @@ describe("the handler's environment", () => {
   })
 
   it('is set on the function when the handler is an alias', () => {
-    const { template } = setUpConsumerStack((stack) => ({ handler: handlerFunction(stack).addAlias('live') }))
+    const { template } = setUpOlderConsumerStack((stack) => ({
+      handler: handlerFunction(stack).addAlias('live'),
+    }))
     expect(variables(template(), 'Handler')).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
     const { FunctionName } = resource(
       template(),
@@ -113,7 +115,7 @@ describe("the handler's environment", () => {
   })
 
   it("also has the writer's variables after `grantWrite`", () => {
-    const { outbox, consumer, template } = setUpConsumerStack()
+    const { outbox, consumer, template } = setUpOlderConsumerStack()
     outbox.grantWrite(consumer.handler)
     expect(variables(template(), 'Handler')).toMatchObject({
       OUTBOX_CONSUMER_NAME: 'Shipping',
@@ -126,7 +128,7 @@ describe('the variable that says what is subscribed', () => {
   const subscribed = ({ template }: ConsumerStackSetup) =>
     variables(template(), 'Handler')['OUTBOX_SUBSCRIBED']
   const withVariables = (environment: (stack: Stack) => Record<string, string>, props: UntypedProps = {}) =>
-    setUpConsumerStack((stack) => ({
+    setUpOlderConsumerStack((stack) => ({
       ...props,
       handler: handlerFunction(stack, 'Handler', { environment: environment(stack) }),
     }))
@@ -146,11 +148,11 @@ describe('the variable that says what is subscribed', () => {
   })
 
   it('needs five bytes for each of a hundred types', () => {
-    expect(subscribed(setUpConsumerStack({ events: hundred }))).toHaveLength(505)
+    expect(subscribed(setUpOlderConsumerStack({ events: hundred }))).toHaveLength(505)
   })
 
   it('has the types that the app adds to the rule', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     setup.consumer.rule.addEventPattern({ detailType: ['OrderLost'] })
     expect(subscribed(setup)).toBe(subscribedText({ eventTypes: ['OrderPaid', 'OrderLost'] }))
   })
@@ -178,7 +180,7 @@ describe('the variable that says what is subscribed', () => {
       }),
     ],
   ])('is left out with %s', (_, props) => {
-    expect(subscribed(setUpConsumerStack(props))).toBeUndefined()
+    expect(subscribed(setUpOlderConsumerStack(props))).toBeUndefined()
   })
 
   it.each<[string, (stack: Stack) => string]>([
@@ -197,7 +199,7 @@ describe('the variable that says what is subscribed', () => {
   })
 
   it('gives way to a variable that an override adds later', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     override(setup.consumer.handler, 'Environment.Variables.OWN', 'x'.repeat(3_800))
     expect(subscribed(setup)).toBeUndefined()
   })
@@ -205,14 +207,14 @@ describe('the variable that says what is subscribed', () => {
 
 describe('a handler that cannot run `createConsumer`', () => {
   const warningsFor = (runtime: string | undefined, props: UntypedProps): string[] => {
-    const { stack, consumer } = setUpConsumerStack(props)
+    const { stack, consumer } = setUpOlderConsumerStack(props)
     override(consumer.handler, 'Runtime', runtime)
     if (runtime === undefined) override(consumer.handler, 'PackageType', 'Image')
     return warningsOf(stack).filter((text) => text.includes('handlerRuntime'))
   }
 
   it('gets a warning that says which parts of `retry` still work', () => {
-    const { stack } = setUpConsumerStack((scope) => ({
+    const { stack } = setUpOlderConsumerStack((scope) => ({
       retry: true,
       handler: handlerFunction(scope, 'Handler', {
         runtime: Runtime.PYTHON_3_13,
@@ -249,7 +251,7 @@ it.each([
   ],
   [ApplicationLogLevel.INFO, []],
 ])('a handler with the log level %s is warned about if that drops its metrics', (level, warnings) => {
-  const { stack } = setUpConsumerStack((scope) => ({
+  const { stack } = setUpOlderConsumerStack((scope) => ({
     handler: handlerFunction(scope, 'Handler', {
       loggingFormat: LoggingFormat.JSON,
       applicationLogLevelV2: level,
@@ -294,7 +296,9 @@ describe('createConsumer', () => {
 describe('validating the handler', () => {
   it('rejects an imported function', () => {
     const run = () =>
-      setUpConsumerStack((stack) => ({ handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship') }))
+      setUpOlderConsumerStack((stack) => ({
+        handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship'),
+      }))
     expect(messageOf(run)).toContain(`${HEAD}Expected \`handler\` to be a function of this app`)
   })
 
@@ -302,7 +306,7 @@ describe('validating the handler', () => {
     const elsewhere = (stack: Stack) => new Stack(stack.node.root as App, 'Services')
     expect(
       messageOf(() =>
-        setUpConsumerStack((stack) => ({
+        setUpOlderConsumerStack((stack) => ({
           scope: stack.node.findChild('Outbox'),
           handler: handlerFunction(elsewhere(stack)),
         })),
@@ -313,7 +317,7 @@ describe('validating the handler', () => {
   })
 
   it('rejects a second consumer on the same function, because it would replace the environment', () => {
-    const { outbox, consumer } = setUpConsumerStack()
+    const { outbox, consumer } = setUpOlderConsumerStack()
     const run = () => outbox.addConsumer('Billing', { events: ['OrderPaid'], handler: consumer.handler })
     expect(messageOf(run)).toBe(
       "OutboxConsumer at 'Shop/Outbox/Billing' cannot be built:\n- Expected `handler` to serve one consumer, got the function at 'Shop/Handler', which already serves the one at 'Shop/Outbox/Shipping'. Create a function for each; they can share their code.",
@@ -325,17 +329,17 @@ describe('validating the handler', () => {
       handlerFunction(stack, 'Slow', {
         timeout: Duration.seconds(new CfnParameter(stack, 'Seconds', { type: 'Number' }).valueAsNumber),
       })
-    expect(messageOf(() => setUpConsumerStack((stack) => ({ handler: handler(stack) })))).toBe(
+    expect(messageOf(() => setUpOlderConsumerStack((stack) => ({ handler: handler(stack) })))).toBe(
       `${HEAD}Expected \`visibilityTimeout\` to be set, because the handler's timeout is only known at deployment. Use at least six times that timeout.`,
     )
     const visibilityTimeout = Duration.minutes(6)
     expect(() =>
-      setUpConsumerStack((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
+      setUpOlderConsumerStack((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
     ).not.toThrow()
   })
 
   it('rejects a missing handler', () => {
-    expect(consumerErrors({ handler: undefined })).toEqual([
+    expect(olderConsumerErrors({ handler: undefined })).toEqual([
       'Expected `handler` to be a function of this app, or an alias or version of one: an imported function cannot be given environment variables or permissions. Create the function in this app.',
     ])
   })
@@ -348,7 +352,7 @@ it.each([
 ])(
   'a durable handler of %i s, with a visibility timeout of %s, is judged by its whole execution',
   (runs, hidden, warnings) => {
-    const { stack } = setUpConsumerStack((scope) => ({
+    const { stack } = setUpOlderConsumerStack((scope) => ({
       handler: handlerFunction(scope, 'Handler', {
         timeout: Duration.seconds(30),
         durableConfig: { executionTimeout: Duration.seconds(runs) },

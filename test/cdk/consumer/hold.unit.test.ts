@@ -4,16 +4,19 @@ import { describe, expect, it } from 'vitest'
 import {
   type ConsumerStackSetup,
   handlerFunction,
-  setUpConsumerStack,
+  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
-  return setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
+  return setUpOlderConsumerStack((stack) => ({
+    handler: handlerFunction(stack, 'Handler', handler),
+    ...props,
+  }))
 }
 
 function deployedSettings({ stack, template: synthesise }: ConsumerStackSetup) {
@@ -61,7 +64,7 @@ describe('the deadline', () => {
     ['retryAfter', { hold: { retryAfter: Duration.seconds(1) } }, 995],
     ['retention', { retention: Duration.seconds(929) }, 900],
   ])('gives a warning, not an error, when a short `%s` ends it early', (_, props, deadline) => {
-    expect(deployedSettings(setUpConsumerStack({ ...HELD, ...props }))).toMatchObject({
+    expect(deployedSettings(setUpOlderConsumerStack({ ...HELD, ...props }))).toMatchObject({
       deadline,
       warnings: expect.arrayContaining(oneWarningWith('serverless-outbox:holdDeadline')),
     })
@@ -77,7 +80,7 @@ describe('the deadline', () => {
 describe("the queue's `maxReceiveCount`", () => {
   const held = (hold: UntypedProps) =>
     resource(
-      setUpConsumerStack({ allEventsOf: 'Order', inbox: true, hold }).template(),
+      setUpOlderConsumerStack({ allEventsOf: 'Order', inbox: true, hold }).template(),
       'AWS::SQS::Queue',
       'OutboxShippingQueue',
     ).Properties
@@ -156,13 +159,13 @@ describe('validating `hold`', () => {
       'Expected `retention` to be more than 928 seconds (`hold.deadline`, `hold.retryAfter` and one try must fit, or SQS deletes unhandled messages), got `900` seconds',
     ],
   ])('rejects %s', (_, props, error) => {
-    expect(consumerErrors(props)).toEqual([error])
+    expect(olderConsumerErrors(props)).toEqual([error])
   })
 
   it.each<[string, UntypedProps]>([
     ['the most tries that SQS allows', { ...HELD, hold: { deadline: Duration.seconds(9950) } }],
     ['a single wait', { ...HELD, hold: { deadline: Duration.hours(1), retryAfter: Duration.hours(1) } }],
   ])('accepts %s', (_, props) => {
-    expect(setUpConsumerStack(props).template).not.toThrow()
+    expect(setUpOlderConsumerStack(props).template).not.toThrow()
   })
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
 
 const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:shipping'
@@ -11,7 +11,7 @@ const TRANSACTION = 'TransactWriteItems'
 const PROGRESS = 'INBOX-ORDER#Shipping#Order#1'
 
 const simulateHandler = (props: UntypedProps) =>
-  simulator(setUpConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
+  simulator(setUpOlderConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
 
 const QUEUE_REQUESTS: readonly Attempt[] = [
   { action: 'sqs:ReceiveMessage', resource: QUEUE },

@@ -8,9 +8,13 @@ import {
 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  handlerFunction,
+  setUpOlderConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 const STRING = AttributeType.STRING
 const HERE = { account: '111122223333', region: 'eu-west-1' }
@@ -18,7 +22,7 @@ const OTHER_REGION = { ...HERE, region: 'us-east-1' }
 const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
 
 it('`inbox: true` creates a retained on-demand table with TTL and point-in-time recovery', () => {
-  const { template, consumer } = setUpConsumerStack({ inbox: true })
+  const { template, consumer } = setUpOlderConsumerStack({ inbox: true })
   const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
   expect(Properties).toMatchObject({
     KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
@@ -32,7 +36,7 @@ it('`inbox: true` creates a retained on-demand table with TTL and point-in-time 
 })
 
 it('a consumer without an inbox creates no table', () => {
-  const { template, consumer } = setUpConsumerStack()
+  const { template, consumer } = setUpOlderConsumerStack()
   template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   expect(consumer.inboxTable).toBeUndefined()
 })
@@ -63,7 +67,7 @@ describe('an inbox in a suitable table of this app', () => {
       { keys: { partitionKey: 'id' }, ttlAttribute: 'until' },
     ],
   ])('accepts %s', (_, table, more) => {
-    const { template, consumer } = setUpConsumerStack(inboxIn(table, more))
+    const { template, consumer } = setUpOlderConsumerStack(inboxIn(table, more))
     expect(template).not.toThrow()
     expect(consumer.inboxTable?.node.id).toBe('Orders')
   })
@@ -101,7 +105,7 @@ describe('an inbox in an unsuitable table of this app', () => {
       "The table's key attribute `pk` must be a string (`S`), but it is `N`. The inbox needs another table.",
     ],
   ])('fails synth and names the fix, if the table has %s', (_, table, more, error) => {
-    expect(messageOf(setUpConsumerStack(inboxIn(table, more)).template)).toContain(
+    expect(messageOf(setUpOlderConsumerStack(inboxIn(table, more)).template)).toContain(
       `[Shop/Outbox/Shipping] ${error}`,
     )
   })
@@ -118,7 +122,9 @@ describe('an inbox in an unsuitable table of this app', () => {
         multiRegionConsistency: MultiRegionConsistency.STRONG,
         replicas: [{ region: 'us-east-2' }, { region: 'us-west-2' }],
       })
-    const run = setUpConsumerStack(inboxIn(table, { effects }), { env: { region: 'us-east-1' } }).template
+    const run = setUpOlderConsumerStack(inboxIn(table, { effects }), {
+      env: { region: 'us-east-1' },
+    }).template
     const attempt = expect(run)
     if (isRejected)
       attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
@@ -131,12 +137,12 @@ describe('an inbox in an imported table', () => {
     const props = (stack: Stack) => ({
       inbox: { table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: { timeToLive: true } },
     })
-    expect(setUpConsumerStack(props).template).not.toThrow()
+    expect(setUpOlderConsumerStack(props).template).not.toThrow()
   })
 
   it('rejects a table without TTL, and shows the command that enables it', () => {
     const props = (stack: Stack) => ({ inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') } })
-    expect(messageOf(() => setUpConsumerStack(props))).toBe(
+    expect(messageOf(() => setUpOlderConsumerStack(props))).toBe(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:
 - The table needs time to live, and can have only one attribute for it. If yours has one, set \`inbox.ttlAttribute\` to its name. If not, run this command and set \`inbox.ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
     aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
@@ -168,7 +174,7 @@ describe('an inbox in an imported table', () => {
         ...more,
       },
     })
-    expect(messageOf(() => setUpConsumerStack(props))).toContain(`- ${error}`)
+    expect(messageOf(() => setUpOlderConsumerStack(props))).toContain(`- ${error}`)
   })
 })
 
@@ -211,7 +217,7 @@ describe('validating `inbox`', () => {
       "Expected no `inbox.keys` without `inbox.table`: the inbox's own table has fixed settings. Leave it out, or pass your table.",
     ],
   ])('rejects %s', (_, props, error) => {
-    expect(consumerErrors(props)).toEqual([error])
+    expect(olderConsumerErrors(props)).toEqual([error])
   })
 
   it.each<[string, UntypedProps]>([
@@ -221,7 +227,7 @@ describe('validating `inbox`', () => {
       { inbox: { ttl: Duration.days(15) }, retention: Duration.days(1) },
     ],
   ])('accepts %s', (_, props) => {
-    expect(setUpConsumerStack(props).template).not.toThrow()
+    expect(setUpOlderConsumerStack(props).template).not.toThrow()
   })
 
   it.each<[string, (stack: Stack) => UntypedProps, string]>([
@@ -236,14 +242,14 @@ describe('validating `inbox`', () => {
       '`inbox.table` to be in 111122223333, the account of the consumer, got one in 444455556666.',
     ],
   ])('rejects %s', (_, props, error) => {
-    const [first] = consumerErrors(props, { env: HERE })
+    const [first] = olderConsumerErrors(props, { env: HERE })
     expect(first).toContain(`Expected ${error}`)
   })
 })
 
 describe('two consumers with the same name', () => {
   it('cannot share an inbox table', () => {
-    const { stack, outbox, template } = setUpConsumerStack((scope) => ({
+    const { stack, outbox, template } = setUpOlderConsumerStack((scope) => ({
       inbox: {
         table: Table.fromTableName(scope, 'Imported', 'orders'),
         tableHas: { timeToLive: true },
@@ -261,7 +267,7 @@ describe('two consumers with the same name', () => {
   })
 
   it('are allowed if each has a separate inbox table', () => {
-    const { stack, outbox, template } = setUpConsumerStack({ inbox: true })
+    const { stack, outbox, template } = setUpOlderConsumerStack({ inbox: true })
     const handler = handlerFunction(stack, 'Other')
     outbox.addConsumer('Billing', { consumerName: 'Shipping', events: ['OrderPaid'], handler, inbox: true })
     expect(template).not.toThrow()

@@ -4,17 +4,17 @@ import { describe, expect, it } from 'vitest'
 import {
   type ConsumerStackSetup,
   handlerFunction,
-  setUpConsumerStack,
+  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
-const defaultTemplate = setUpConsumerStack().template()
+const defaultTemplate = setUpOlderConsumerStack().template()
 const DAY = 24 * 60 * 60
 
-function consumerResource(type: string, id: string, props?: Parameters<typeof setUpConsumerStack>[0]) {
-  return resource(props === undefined ? defaultTemplate : setUpConsumerStack(props).template(), type, id)
+function consumerResource(type: string, id: string, props?: Parameters<typeof setUpOlderConsumerStack>[0]) {
+  return resource(props === undefined ? defaultTemplate : setUpOlderConsumerStack(props).template(), type, id)
 }
 
 describe.each(QUEUES)('%s', (id) => {
@@ -39,7 +39,7 @@ describe.each(QUEUES)('%s', (id) => {
   })
 })
 
-const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
+const queue = (props?: Parameters<typeof setUpOlderConsumerStack>[0], id = 'OutboxShippingQueue') =>
   consumerResource('AWS::SQS::Queue', id, props).Properties
 
 const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
@@ -158,7 +158,7 @@ describe('reading a dead letter never moves it', () => {
   it.each([{ maxReceiveCount: 1000 }, { fifo: true }])(
     'with %j, no queue of failed messages has a redrive policy',
     (props) => {
-      const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
+      const queues = setUpOlderConsumerStack(props).template().findResources('AWS::SQS::Queue')
       const failureQueues = Object.entries(queues).filter(([id]) =>
         /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
       )
@@ -196,7 +196,7 @@ const oneWarningWith = (text: string): unknown[] => [expect.stringContaining(tex
 
 describe("changing the handler's timeout after addConsumer", () => {
   it('updates the visibility timeout, if an aspect makes the change', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     Aspects.of(setup.consumer.handler).add({
       visit: (node) => {
         if (node instanceof CfnFunction) node.timeout = 60
@@ -206,7 +206,7 @@ describe("changing the handler's timeout after addConsumer", () => {
   })
 
   it('updates the visibility timeout, if overrides change the timeout and the batching window', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     override(setup.consumer.handler, 'Timeout', 60)
     override(setup.consumer.mapping, 'MaximumBatchingWindowInSeconds', 5)
     expect(deployedSettings(setup)).toMatchObject({ visibility: 365, warnings: [] })
@@ -216,13 +216,13 @@ describe("changing the handler's timeout after addConsumer", () => {
     ['visibilityTimeout', Duration.seconds(100), 100],
     ['retention', Duration.minutes(10), 360],
   ])('warns when the given %s no longer fits', (prop, value, visibility) => {
-    const setup = setUpConsumerStack({ [prop]: value })
+    const setup = setUpOlderConsumerStack({ [prop]: value })
     override(setup.consumer.handler, 'Timeout', 60)
     expect(deployedSettings(setup)).toMatchObject({ visibility, warnings: oneWarningWith(`\`${prop}\``) })
   })
 
   it('warns when the new timeout is only known at deployment', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     const { valueAsNumber } = new CfnParameter(setup.stack, 'Seconds', { type: 'Number' })
     override(setup.consumer.handler, 'Timeout', valueAsNumber)
     expect(deployedSettings(setup)).toMatchObject({
@@ -233,7 +233,10 @@ describe("changing the handler's timeout after addConsumer", () => {
 })
 
 function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
-  return setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
+  return setUpOlderConsumerStack((stack) => ({
+    handler: handlerFunction(stack, 'Handler', handler),
+    ...props,
+  }))
 }
 
 describe('a handler with reserved concurrency', () => {
@@ -255,7 +258,7 @@ describe('a handler with reserved concurrency', () => {
   )
 
   it('gets a mapping limit after an override too, and the warning can be acknowledged', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     override(setup.consumer.handler, 'ReservedConcurrentExecutions', 1)
     Annotations.of(setup.consumer).acknowledgeWarning('serverless-outbox:reservedConcurrency')
     expect(deployedSettings(setup)).toMatchObject({ scaling: { MaximumConcurrency: 2 }, warnings: [] })

@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 it.each<[string, UntypedProps, string]>([
   [
@@ -70,7 +70,7 @@ it.each<[string, UntypedProps, string]>([
     'Expected `retention` to be more than 3600000 seconds (1000 tries of 3600 s each must fit, or SQS deletes unhandled messages), got `1209600` seconds',
   ],
 ])('rejects %s', (_, props, error) => {
-  expect(consumerErrors(props)).toEqual([error])
+  expect(olderConsumerErrors(props)).toEqual([error])
 })
 
 it.each<[string, UntypedProps]>([
@@ -84,5 +84,5 @@ it.each<[string, UntypedProps]>([
   ['the shortest `visibilityTimeout`', { visibilityTimeout: Duration.seconds(18) }],
   ['the longest `visibilityTimeout`', { visibilityTimeout: Duration.hours(12) }],
 ])('accepts %s', (_, props) => {
-  expect(setUpConsumerStack(props).template).not.toThrow()
+  expect(setUpOlderConsumerStack(props).template).not.toThrow()
 })

@@ -3,7 +3,11 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-consumer.js'
-import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  handlerFunction,
+  setUpOlderConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { simulator } from '../simulated-iam.js'
@@ -12,7 +16,7 @@ const DAY = 24 * 60 * 60
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 describe('a consumer with retry', () => {
-  const template = setUpConsumerStack({ retry: true }).template()
+  const template = setUpOlderConsumerStack({ retry: true }).template()
 
   it("gives its handler the schedule and the queue's limits", () => {
     expect(variables(template, 'Handler')).toMatchObject({
@@ -31,7 +35,7 @@ describe('a consumer with retry', () => {
   })
 
   it('gives its handler the limits that an override set', () => {
-    const { consumer, template } = setUpConsumerStack({ retry: true })
+    const { consumer, template } = setUpOlderConsumerStack({ retry: true })
     override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
     override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
     expect(variables(template(), 'Handler')).toMatchObject({
@@ -68,7 +72,7 @@ describe('a function that never runs', () => {
   )
 
   it('gets only enough extra receives for `giveUpAfter`', () => {
-    const overridden = setUpConsumerStack({ retry: true })
+    const overridden = setUpOlderConsumerStack({ retry: true })
     override(overridden.consumer.queue, 'VisibilityTimeout', 1800)
     expect(queueOf(overridden.template(), 'OutboxShippingQueue')).toEqual([1800, 219 + 48])
   })
@@ -77,7 +81,7 @@ describe('a function that never runs', () => {
     const holding = setUpDefinedConsumer(ledger, { visibilityTimeout: Duration.minutes(15) })
     expect(queueOf(Template.fromStack(holding.stack), 'ConsumerQueue')).toEqual([900, (7 * DAY) / 900])
     const retry = { keepDeadLettersFor: Duration.days(2) }
-    const limited = setUpConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
+    const limited = setUpOlderConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
     expect(queueOf(limited.template(), 'OutboxShippingQueue')).toEqual([180, 474])
   })
 
@@ -85,15 +89,15 @@ describe('a function that never runs', () => {
     [900, 775],
     [1800, 370],
   ])('keeps the receives of 0.3.0, unless a message would expire first (%i s each)', (each, receives) => {
-    const { consumer, template } = setUpConsumerStack({ ...HELD, retry: true })
+    const { consumer, template } = setUpOlderConsumerStack({ ...HELD, retry: true })
     override(consumer.queue, 'VisibilityTimeout', each)
     expect(queueOf(template(), 'OutboxShippingQueue')).toEqual([each, receives])
   })
 })
 
 it('retry: false changes nothing', () => {
-  expect(setUpConsumerStack({ retry: false }).template().toJSON()).toEqual(
-    setUpConsumerStack().template().toJSON(),
+  expect(setUpOlderConsumerStack({ retry: false }).template().toJSON()).toEqual(
+    setUpOlderConsumerStack().template().toJSON(),
   )
 })
 
@@ -120,7 +124,7 @@ it.each([
 )
 
 it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
-  const { stack } = setUpConsumerStack((stack) => ({
+  const { stack } = setUpOlderConsumerStack((stack) => ({
     retry: true,
     handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
   }))
@@ -129,7 +133,7 @@ it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', 
 
 describe('`retry` with `hold`', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
-    const { stack, template } = setUpConsumerStack((stack) => ({
+    const { stack, template } = setUpOlderConsumerStack((stack) => ({
       ...HELD,
       retry: true,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
@@ -148,7 +152,7 @@ describe('`retry` with `hold`', () => {
   })
 
   it('the longest timeout that fits still leaves the receives that an event has used under a short one', () => {
-    const { template } = setUpConsumerStack((stack) => ({
+    const { template } = setUpOlderConsumerStack((stack) => ({
       ...HELD,
       retry: true,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.minutes(13) }),
@@ -157,7 +161,7 @@ describe('`retry` with `hold`', () => {
   })
 
   it('accepts a retention that fits because only a few checks take longer than a crash', () => {
-    const { template } = setUpConsumerStack({
+    const { template } = setUpOlderConsumerStack({
       ...HELD,
       visibilityTimeout: Duration.seconds(144),
       retention: Duration.hours(29),
@@ -169,7 +173,7 @@ describe('`retry` with `hold`', () => {
   })
 
   it('synth warns about a deadline that ends before the retries do', () => {
-    const { stack } = setUpConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
+    const { stack } = setUpOlderConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
@@ -229,6 +233,6 @@ it.each<[string, UntypedProps, string]>([
     'Expected `inbox.ttl` to be at least',
   ],
 ])('synth refuses %s, with one error', (_, props, expected) => {
-  const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
+  const [, ...errors] = messageOf(() => setUpOlderConsumerStack(props)).split('\n- ')
   expect(errors).toEqual([expect.stringContaining(expected)])
 })

@@ -7,11 +7,11 @@ import { compilePattern } from '../../../local/cloud/events/pattern/event-patter
 import {
   consumerInOtherStack,
   handlerFunction,
-  setUpConsumerStack,
+  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
-import { consumerErrors } from '../synth-errors.js'
+import { olderConsumerErrors } from '../synth-errors.js'
 
 const patterns = new Map<string, unknown>()
 
@@ -19,7 +19,11 @@ const patterns = new Map<string, unknown>()
 function patternOf(props: UntypedProps): unknown {
   const key = JSON.stringify(props)
   if (!patterns.has(key)) {
-    const rule = resource(setUpConsumerStack(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule')
+    const rule = resource(
+      setUpOlderConsumerStack(props).template(),
+      'AWS::Events::Rule',
+      'OutboxShippingRule',
+    )
     patterns.set(key, rule.Properties['EventPattern'])
   }
   return patterns.get(key)
@@ -204,16 +208,16 @@ describe('validating the choice of events', () => {
       'Expected `filter.metadata` to have no `context`. Set `filter.context`.',
     ],
   ])('rejects %s', (_, props, error) => {
-    expect(consumerErrors(props)).toEqual([error])
+    expect(olderConsumerErrors(props)).toEqual([error])
   })
 
   it('accepts the longest event type', () => {
-    expect(setUpConsumerStack({ events: ['a'.repeat(128)] }).template).not.toThrow()
+    expect(setUpOlderConsumerStack({ events: ['a'.repeat(128)] }).template).not.toThrow()
   })
 
   it('rejects an event pattern that is too long for EventBridge', () => {
     const data = { id: Array.from({ length: 300 }, (_, index) => `order-${index}`) }
-    expect(messageOf(() => setUpConsumerStack({ filter: { data } }))).toMatch(
+    expect(messageOf(() => setUpOlderConsumerStack({ filter: { data } }))).toMatch(
       /Expected the event pattern to have at most 2048 characters, got \d+\. Name fewer `events`, shorten `filter`, or make two consumers\.$/,
     )
   })

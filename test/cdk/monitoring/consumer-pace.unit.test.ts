@@ -3,13 +3,13 @@ import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 
 const { hours } = Duration
 
-it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
+it.each<[string, Parameters<typeof setUpOlderConsumerStack>[0], number]>([
   ['a day', {}, 24],
   ['a quarter of a short retention', { retention: hours(8) }, 2],
   [
@@ -23,7 +23,7 @@ it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
     3,
   ],
 ])('`backlogAlarmAfter` defaults to %s', (_, props, expected) => {
-  expect(setUpConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
+  expect(setUpOlderConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
 })
 
 it('a definition takes `backlogAlarmAfter` too', () => {
@@ -38,5 +38,5 @@ it.each<[UntypedProps, RegExp]>([
   ],
   [{ backlogAlarmAfter: 60 }, /`backlogAlarmAfter` to be a `?Duration/],
 ])('a wrong `backlogAlarmAfter` fails synth: %#', (props, message) => {
-  expect(messageOf(() => setUpConsumerStack(props))).toMatch(message)
+  expect(messageOf(() => setUpOlderConsumerStack(props))).toMatch(message)
 })

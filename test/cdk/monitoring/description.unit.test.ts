@@ -6,7 +6,7 @@ import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { Alarms } from '../../../cli/commands/shared/aws/alarms.js'
-import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf, descriptionText } from '../../support/cdk/monitored-stack.js'
 
@@ -17,7 +17,7 @@ function descriptionOf(stack: Stack, name = 'consumer-dead-letters'): string {
 }
 
 const withHandler = (props: (stack: Stack) => Partial<FunctionProps>, more = {}) =>
-  setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', props(stack)), ...more }))
+  setUpOlderConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', props(stack)), ...more }))
 
 describe("a consumer alarm's log", () => {
   it.each<[string, (stack: Stack) => Partial<FunctionProps>, RegExp]>([

@@ -4,7 +4,7 @@ import { type Alarm, AlarmRule, CfnAlarm, CompositeAlarm, type IAlarm } from 'aw
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { OutboxMonitoring } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { audit, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
@@ -20,7 +20,7 @@ function notesOf(stack: Stack): unknown[] {
 
 describe("an outbox's alarms without an action", () => {
   it('are only a note for an app without a definition', () => {
-    const { stack } = setUpConsumerStack()
+    const { stack } = setUpOlderConsumerStack()
     expect(warningsOf(stack)).toEqual([])
     expect(notesOf(stack)).toEqual([
       expect.stringContaining('The dead-letter alarms of the outbox, Shipping notify nobody'),

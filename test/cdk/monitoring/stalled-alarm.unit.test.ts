@@ -4,7 +4,7 @@ import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { alarmHistory, type Minute } from '../../support/cdk/alarm-history.js'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { type AlarmProperties, alarmsOf } from '../../support/cdk/monitored-stack.js'
 
 const { minutes, hours } = Duration
@@ -25,7 +25,7 @@ type Kind = keyof typeof CONSUMERS
 const alarms = new Map<Kind, AlarmProperties | undefined>()
 function alarmOf(kind: Kind): AlarmProperties | undefined {
   if (!alarms.has(kind))
-    alarms.set(kind, alarmsOf(setUpConsumerStack(CONSUMERS[kind]).template()).get('consumer-stalled'))
+    alarms.set(kind, alarmsOf(setUpOlderConsumerStack(CONSUMERS[kind]).template()).get('consumer-stalled'))
   return alarms.get(kind)
 }
 

@@ -30,7 +30,7 @@ export function handlerFunction(
 }
 
 /** The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping` of `OrderPaid`. */
-export function setUpConsumerStack(
+export function setUpOlderConsumerStack(
   props: UntypedProps | ((stack: Stack) => UntypedProps) = {},
   stackProps?: StackProps,
 ): ConsumerStackSetup {
