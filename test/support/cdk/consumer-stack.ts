@@ -1,8 +1,14 @@
 import { type App, Stack, type StackProps } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Code, type FunctionProps, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
 import { type AddConsumerProps, OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
+import {
+  type ConsumerDefinitionOptions,
+  defineConsumer,
+} from '../../../lib/consumer/setup/define-consumer.js'
+import { orderPaid } from '../events.js'
 import { setUpOutboxStack } from './outbox-stack.js'
 
 export interface ConsumerStackSetup {
@@ -29,7 +35,38 @@ export function handlerFunction(
   })
 }
 
-/** The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping` of `OrderPaid`. */
+/** The props of `addConsumer`, and in `definition` the options of `defineConsumer` that differ from the fixture's. */
+export type ConsumerStackProps = UntypedProps & { readonly definition?: Partial<ConsumerDefinitionOptions> }
+
+/** The props of a consumer that has an inbox. */
+export const TRANSACTIONAL = { definition: { effects: 'transaction' } } as const
+
+/** The props of a consumer whose early events wait. */
+export const ORDERED = { definition: { effects: 'transaction', order: 'fromFirst' } } as const
+
+/**
+ * The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping`. By default, its definition has
+ * `events: [orderPaid]` and `effects: 'repeatable'`. The alarms notify a topic, so synth has nothing to warn about.
+ */
+export function setUpConsumerStack(
+  props: ConsumerStackProps | ((stack: Stack) => ConsumerStackProps) = {},
+  stackProps?: StackProps,
+): ConsumerStackSetup {
+  const { stack, outbox, template } = setUpOutboxStack(
+    (scope) => ({ source: 'orders', monitoring: { topic: new Topic(scope, 'Pager') } }),
+    stackProps,
+  )
+  const { definition, ...given } = typeof props === 'function' ? props(stack) : props
+  // The casts let tests reach the validation that protects apps without type checks.
+  const options = { events: [orderPaid], effects: 'repeatable', ...definition }
+  const consumer = outbox.addConsumer(defineConsumer('Shipping', options as never), {
+    ...('handler' in given ? {} : { handler: handlerFunction(stack) }),
+    ...given,
+  } as never)
+  return { stack, outbox, consumer, template }
+}
+
+/** The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping` of `OrderPaid`, in the older form. */
 export function setUpOlderConsumerStack(
   props: UntypedProps | ((stack: Stack) => UntypedProps) = {},
   stackProps?: StackProps,
