@@ -7,7 +7,7 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, variables } from '../../support/cdk/outbox-stack.js'
 
 /** The logical ID of the rule that the keeper watches, and whether `doctor` expects one. It fails on a circle. */
@@ -24,7 +24,7 @@ const cfnRule = ({ rule }: OutboxConsumer): CfnRule => rule.node.defaultChild as
 
 describe("the construct's rule", () => {
   it('is watched, and the keeper may only read it', () => {
-    const { stack, template } = setUpOlderConsumerStack({ retry: true })
+    const { stack, template } = setUpConsumerStack()
     expect(expectations(stack)).toEqual({ watched: 'OutboxShippingRule', isExpected: true })
     expect(
       JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'OutboxShippingKeeperRole')).match(
@@ -56,7 +56,7 @@ describe("the construct's rule", () => {
     ],
     ['the app removes its target', (consumer) => cfnRule(consumer).addPropertyOverride('Targets', [])],
   ])('is not watched if %s', (_, change) => {
-    const { stack, consumer } = setUpOlderConsumerStack({ retry: true })
+    const { stack, consumer } = setUpConsumerStack()
     change(consumer, stack)
     expect(expectations(stack)).toEqual({ watched: undefined, isExpected: false })
   })

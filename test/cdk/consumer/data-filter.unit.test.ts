@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
 import { defineConsumer, defineEvent } from '../../../lib/index.js'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 
 const schema = z.object({
   total: z.object({ currency: z.string() }).nullable(),
@@ -14,7 +14,7 @@ const schema = z.object({
   'a.b': z.string(),
 })
 const paid = defineEvent('Paid', { version: 2, aggregateType: 'Order', schema })
-const { stack, outbox } = setUpOlderConsumerStack({ events: [paid] })
+const { stack, outbox } = setUpConsumerStack({ definition: { events: [paid] } })
 
 /** Adds a consumer, and returns its warnings and notes. */
 function findings(data: object, events: readonly object[] = [paid], isOlderForm = false): string[] {

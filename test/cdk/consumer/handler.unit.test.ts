@@ -21,9 +21,13 @@ import {
 } from '../../../lib/consumer/setup/read-environment.js'
 import { parseSubscribed, subscribedText } from '../../../lib/subscribed-variable.js'
 import {
+  type ConsumerStackProps,
   type ConsumerStackSetup,
   handlerFunction,
+  ORDERED,
+  setUpConsumerStack,
   setUpOlderConsumerStack,
+  TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import {
@@ -35,11 +39,14 @@ import {
   variablesRead,
   warningsOf,
 } from '../../support/cdk/outbox-stack.js'
-import { olderConsumerErrors } from '../synth-errors.js'
+import { consumerErrors } from '../synth-errors.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
 
-const handlerVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
+const handlerVariables = (props: ConsumerStackProps | ((stack: Stack) => ConsumerStackProps)) =>
+  variables(setUpConsumerStack(props).template(), 'Handler')
+
+const olderVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
   variables(setUpOlderConsumerStack(props).template(), 'Handler')
 
 const queueVariable = {
@@ -53,16 +60,16 @@ const sharedTable = (stack: Stack) => ({
 })
 
 describe("the handler's environment", () => {
-  it("has the consumer's name, and the queue that accepts partial responses", () => {
-    expect(handlerVariables()).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
-    expect(handlerVariables({ consumerName: 'ship' })).toEqual({
+  it("has the consumer's name, and the queue that accepts partial responses, in the older form", () => {
+    expect(olderVariables()).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
+    expect(olderVariables({ consumerName: 'ship' })).toEqual({
       ...queueVariable,
       OUTBOX_CONSUMER_NAME: 'ship',
     })
   })
 
-  it('describes the inbox table that the consumer creates', () => {
-    expect(handlerVariables({ inbox: true })).toEqual({
+  it('describes the inbox table that `inbox: true` creates', () => {
+    expect(olderVariables({ inbox: true })).toEqual({
       ...queueVariable,
       OUTBOX_CONSUMER_NAME: 'Shipping',
       OUTBOX_INBOX_TABLE_NAME: expect.stringContaining('OutboxShippingInbox'),
@@ -74,7 +81,7 @@ describe("the handler's environment", () => {
   })
 
   it('describes an inbox in an existing table, with default or given names', () => {
-    expect(handlerVariables((stack) => ({ inbox: sharedTable(stack) }))).toMatchObject({
+    expect(handlerVariables((stack) => ({ ...TRANSACTIONAL, inbox: sharedTable(stack) }))).toMatchObject({
       OUTBOX_INBOX_TABLE_NAME: 'orders',
       OUTBOX_INBOX_PARTITION_KEY: 'pk',
       OUTBOX_INBOX_SORT_KEY: 'sk',
@@ -82,7 +89,9 @@ describe("the handler's environment", () => {
       OUTBOX_INBOX_TTL_SECONDS: String(35 * 24 * 60 * 60),
     })
     const names = { keys: { partitionKey: 'id' }, ttlAttribute: 'until', ttl: Duration.days(60) }
-    expect(handlerVariables((stack) => ({ inbox: { ...sharedTable(stack), ...names } }))).toMatchObject({
+    expect(
+      handlerVariables((stack) => ({ ...TRANSACTIONAL, inbox: { ...sharedTable(stack), ...names } })),
+    ).toMatchObject({
       OUTBOX_INBOX_PARTITION_KEY: 'id',
       OUTBOX_INBOX_SORT_KEY: '',
       OUTBOX_INBOX_TTL_ATTRIBUTE: 'until',
@@ -92,7 +101,7 @@ describe("the handler's environment", () => {
 
   it('has the settings and queues for `hold`', () => {
     const hold = { deadline: Duration.minutes(5), retryAfter: Duration.seconds(20) }
-    expect(handlerVariables({ allEventsOf: 'Order', inbox: true, hold })).toMatchObject({
+    expect(handlerVariables({ ...ORDERED, hold })).toMatchObject({
       OUTBOX_INBOX_EFFECTS: 'transaction',
       OUTBOX_HOLD_DEADLINE_SECONDS: '300',
       OUTBOX_HOLD_RETRY_SECONDS: '20',
@@ -115,7 +124,7 @@ describe("the handler's environment", () => {
   })
 
   it("also has the writer's variables after `grantWrite`", () => {
-    const { outbox, consumer, template } = setUpOlderConsumerStack()
+    const { outbox, consumer, template } = setUpConsumerStack()
     outbox.grantWrite(consumer.handler)
     expect(variables(template(), 'Handler')).toMatchObject({
       OUTBOX_CONSUMER_NAME: 'Shipping',
@@ -124,7 +133,7 @@ describe("the handler's environment", () => {
   })
 })
 
-describe('the variable that says what is subscribed', () => {
+describe('the variable that says what is subscribed, in the older form', () => {
   const subscribed = ({ template }: ConsumerStackSetup) =>
     variables(template(), 'Handler')['OUTBOX_SUBSCRIBED']
   const withVariables = (environment: (stack: Stack) => Record<string, string>, props: UntypedProps = {}) =>
@@ -206,8 +215,7 @@ describe('the variable that says what is subscribed', () => {
 })
 
 describe('a handler that cannot run `createConsumer`', () => {
-  const warningsFor = (runtime: string | undefined, props: UntypedProps): string[] => {
-    const { stack, consumer } = setUpOlderConsumerStack(props)
+  const warningsFor = (runtime: string | undefined, { stack, consumer }: ConsumerStackSetup): string[] => {
     override(consumer.handler, 'Runtime', runtime)
     if (runtime === undefined) override(consumer.handler, 'PackageType', 'Image')
     return warningsOf(stack).filter((text) => text.includes('handlerRuntime'))
@@ -231,16 +239,16 @@ describe('a handler that cannot run `createConsumer`', () => {
   })
 
   it.each([
-    ['java21', { inbox: true }, /runs java21.*Duplicates are not skipped.*handlerRuntime]/],
-    ['dotnet8', { allEventsOf: 'Order', inbox: true, hold: {} }, /not put in order.*handlerRuntime]/],
-    ['provided.al2023', { inbox: true }, /custom runtime.* If it does not.*handlerRuntimeUnknown]/],
-    [undefined, { inbox: true }, /container image.* If it does not.*handlerRuntimeUnknown]/],
+    ['java21', TRANSACTIONAL, /runs java21.*Duplicates are not skipped.*handlerRuntime]/],
+    ['dotnet8', ORDERED, /not put in order.*handlerRuntime]/],
+    ['provided.al2023', TRANSACTIONAL, /custom runtime.* If it does not.*handlerRuntimeUnknown]/],
+    [undefined, TRANSACTIONAL, /container image.* If it does not.*handlerRuntimeUnknown]/],
   ])('is warned about with the runtime %s', (runtime, props, text) => {
-    expect(warningsFor(runtime, props)).toEqual([expect.stringMatching(text)])
+    expect(warningsFor(runtime, setUpConsumerStack(props))).toEqual([expect.stringMatching(text)])
   })
 
   it('is fine without `retry`, `inbox` and `hold`', () => {
-    expect(warningsFor('ruby3.4', {})).toEqual([])
+    expect(warningsFor('ruby3.4', setUpOlderConsumerStack())).toEqual([])
   })
 })
 
@@ -251,7 +259,7 @@ it.each([
   ],
   [ApplicationLogLevel.INFO, []],
 ])('a handler with the log level %s is warned about if that drops its metrics', (level, warnings) => {
-  const { stack } = setUpOlderConsumerStack((scope) => ({
+  const { stack } = setUpConsumerStack((scope) => ({
     handler: handlerFunction(scope, 'Handler', {
       loggingFormat: LoggingFormat.JSON,
       applicationLogLevelV2: level,
@@ -261,7 +269,7 @@ it.each([
 })
 
 describe('createConsumer', () => {
-  const environment = handlerVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
+  const environment = olderVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
 
   it("reads the consumer's name and inbox from the handler's environment", () => {
     expect(consumerName({}, environment)).toBe('Shipping')
@@ -296,7 +304,7 @@ describe('createConsumer', () => {
 describe('validating the handler', () => {
   it('rejects an imported function', () => {
     const run = () =>
-      setUpOlderConsumerStack((stack) => ({
+      setUpConsumerStack((stack) => ({
         handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship'),
       }))
     expect(messageOf(run)).toContain(`${HEAD}Expected \`handler\` to be a function of this app`)
@@ -306,7 +314,7 @@ describe('validating the handler', () => {
     const elsewhere = (stack: Stack) => new Stack(stack.node.root as App, 'Services')
     expect(
       messageOf(() =>
-        setUpOlderConsumerStack((stack) => ({
+        setUpConsumerStack((stack) => ({
           scope: stack.node.findChild('Outbox'),
           handler: handlerFunction(elsewhere(stack)),
         })),
@@ -317,7 +325,7 @@ describe('validating the handler', () => {
   })
 
   it('rejects a second consumer on the same function, because it would replace the environment', () => {
-    const { outbox, consumer } = setUpOlderConsumerStack()
+    const { outbox, consumer } = setUpConsumerStack()
     const run = () => outbox.addConsumer('Billing', { events: ['OrderPaid'], handler: consumer.handler })
     expect(messageOf(run)).toBe(
       "OutboxConsumer at 'Shop/Outbox/Billing' cannot be built:\n- Expected `handler` to serve one consumer, got the function at 'Shop/Handler', which already serves the one at 'Shop/Outbox/Shipping'. Create a function for each; they can share their code.",
@@ -329,17 +337,17 @@ describe('validating the handler', () => {
       handlerFunction(stack, 'Slow', {
         timeout: Duration.seconds(new CfnParameter(stack, 'Seconds', { type: 'Number' }).valueAsNumber),
       })
-    expect(messageOf(() => setUpOlderConsumerStack((stack) => ({ handler: handler(stack) })))).toBe(
+    expect(messageOf(() => setUpConsumerStack((stack) => ({ handler: handler(stack) })))).toBe(
       `${HEAD}Expected \`visibilityTimeout\` to be set, because the handler's timeout is only known at deployment. Use at least six times that timeout.`,
     )
     const visibilityTimeout = Duration.minutes(6)
     expect(() =>
-      setUpOlderConsumerStack((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
+      setUpConsumerStack((stack) => ({ handler: handler(stack), visibilityTimeout })).template(),
     ).not.toThrow()
   })
 
   it('rejects a missing handler', () => {
-    expect(olderConsumerErrors({ handler: undefined })).toEqual([
+    expect(consumerErrors({ handler: undefined })).toEqual([
       'Expected `handler` to be a function of this app, or an alias or version of one: an imported function cannot be given environment variables or permissions. Create the function in this app.',
     ])
   })
@@ -352,7 +360,7 @@ it.each([
 ])(
   'a durable handler of %i s, with a visibility timeout of %s, is judged by its whole execution',
   (runs, hidden, warnings) => {
-    const { stack } = setUpOlderConsumerStack((scope) => ({
+    const { stack } = setUpConsumerStack((scope) => ({
       handler: handlerFunction(scope, 'Handler', {
         timeout: Duration.seconds(30),
         durableConfig: { executionTimeout: Duration.seconds(runs) },

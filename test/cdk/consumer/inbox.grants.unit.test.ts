@@ -1,5 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  type ConsumerStackProps,
+  ORDERED,
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  TRANSACTIONAL,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
 
 const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:shipping'
@@ -10,7 +17,10 @@ const HANDLED = 'INBOX#Shipping#019a'
 const TRANSACTION = 'TransactWriteItems'
 const PROGRESS = 'INBOX-ORDER#Shipping#Order#1'
 
-const simulateHandler = (props: UntypedProps) =>
+const simulateHandler = (props: ConsumerStackProps) =>
+  simulator(setUpConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
+
+const simulateOlderHandler = (props: UntypedProps) =>
   simulator(setUpOlderConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
 
 const QUEUE_REQUESTS: readonly Attempt[] = [
@@ -29,7 +39,6 @@ describe('a handler without an inbox', () => {
 
   it.each<[string, Attempt]>([
     ['send to its queue', { action: 'sqs:SendMessage', resource: QUEUE }],
-    ['send to its dead-letter queue', { action: 'sqs:SendMessage', resource: DEAD_LETTERS }],
     ['receive dead letters', { action: 'sqs:ReceiveMessage', resource: DEAD_LETTERS }],
     ['read the outbox', { action: 'dynamodb:GetItem', resource: ORDERS, keys: ['OUTBOX#Order#1'] }],
   ])('may not %s', async (_, attempt) => {
@@ -53,7 +62,7 @@ const OTHER_KEYS = [
 ]
 
 describe("a handler with `effects: 'transaction'`", () => {
-  const transactional = simulateHandler({ inbox: { effects: 'transaction' } })
+  const transactional = simulateHandler(TRANSACTIONAL)
 
   it.each<[string, Attempt]>([
     ['record an event in a transaction', inboxRequest('PutItem', [HANDLED], TRANSACTION)],
@@ -78,7 +87,6 @@ describe("a handler with `effects: 'transaction'`", () => {
     ],
     ['read a batch without known keys', inboxRequest('BatchGetItem')],
     ['scan', inboxRequest('Scan')],
-    ['send to its dead-letter queue', { action: 'sqs:SendMessage', resource: DEAD_LETTERS }],
   ])('may not %s', async (_, attempt) => {
     expect(await transactional(attempt)).toBe('ImplicitlyDenied')
   })
@@ -94,7 +102,7 @@ describe("a handler with `effects: 'transaction'`", () => {
 })
 
 describe("a handler with `effects: 'outside'`", () => {
-  const outside = simulateHandler({ inbox: { effects: 'outside' } })
+  const outside = simulateHandler({ definition: { effects: 'outside' } })
 
   it.each(['GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'])(
     'may call %s on its records',
@@ -113,8 +121,31 @@ describe("a handler with `effects: 'outside'`", () => {
   })
 })
 
+describe('a handler in the older form', () => {
+  const plain = simulateOlderHandler({})
+  const transactional = simulateOlderHandler({ inbox: { effects: 'transaction' } })
+  const sendDeadLetter: Attempt = { action: 'sqs:SendMessage', resource: DEAD_LETTERS }
+
+  it.each([
+    ['no inbox', plain],
+    ['a transactional inbox', transactional],
+  ])('may not send to its dead-letter queue, with %s and no `retry`', async (_, handler) => {
+    expect(await handler(sendDeadLetter)).toBe('ImplicitlyDenied')
+  })
+
+  it('may send to its dead-letter queue with `hold` and no `retry`', async () => {
+    const holding = simulateOlderHandler({ allEventsOf: 'Order', inbox: true, hold: {} })
+    expect(await holding(sendDeadLetter)).toBe('Allowed')
+  })
+
+  it('has only the permissions for its `inbox.effects`', async () => {
+    expect(await transactional(inboxRequest('PutItem', [HANDLED], TRANSACTION))).toBe('Allowed')
+    expect(await transactional(inboxRequest('PutItem', [HANDLED]))).toBe('ImplicitlyDenied')
+  })
+})
+
 describe('a handler with `inbox: true`', () => {
-  const either = simulateHandler({ inbox: true })
+  const either = simulateOlderHandler({ inbox: true })
   const attempts = (key: string): Attempt[] => [
     inboxRequest('PutItem', [key], TRANSACTION),
     ...['BatchGetItem', 'GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'].map((action) =>
@@ -132,8 +163,8 @@ describe('a handler with `inbox: true`', () => {
   })
 })
 
-it('a handler with `hold` may send dead letters, but not delete records or send to its queue', async () => {
-  const holding = simulateHandler({ allEventsOf: 'Order', inbox: true, hold: {} })
+it('the handler of an ordered consumer may send dead letters, but not delete records or send to its queue', async () => {
+  const holding = simulateHandler(ORDERED)
   expect(await holding({ action: 'sqs:SendMessage', resource: DEAD_LETTERS })).toBe('Allowed')
   expect(await holding(inboxRequest('DeleteItem', [HANDLED]))).toBe('ImplicitlyDenied')
   expect(await holding({ action: 'sqs:SendMessage', resource: QUEUE })).toBe('ImplicitlyDenied')

@@ -8,21 +8,29 @@ import {
 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import {
+  type ConsumerStackProps,
   handlerFunction,
+  setUpConsumerStack,
   setUpOlderConsumerStack,
+  TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
-import { olderConsumerErrors } from '../synth-errors.js'
+import { orderPaid } from '../../support/events.js'
+import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
 
 const STRING = AttributeType.STRING
 const HERE = { account: '111122223333', region: 'eu-west-1' }
 const OTHER_REGION = { ...HERE, region: 'us-east-1' }
 const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
 
-it('`inbox: true` creates a retained on-demand table with TTL and point-in-time recovery', () => {
-  const { template, consumer } = setUpOlderConsumerStack({ inbox: true })
+it.each([
+  ["`effects: 'transaction'`", () => setUpConsumerStack(TRANSACTIONAL)],
+  ['`inbox: true`', () => setUpOlderConsumerStack({ inbox: true })],
+])('%s creates a retained on-demand table with TTL and point-in-time recovery', (_, setUp) => {
+  const { template, consumer } = setUp()
   const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
   expect(Properties).toMatchObject({
     KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
@@ -35,8 +43,11 @@ it('`inbox: true` creates a retained on-demand table with TTL and point-in-time 
   expect(consumer.inboxTable).toBeInstanceOf(TableV2)
 })
 
-it('a consumer without an inbox creates no table', () => {
-  const { template, consumer } = setUpOlderConsumerStack()
+it.each([
+  ["with `effects: 'repeatable'`", setUpConsumerStack],
+  ['in the older form without `inbox`', setUpOlderConsumerStack],
+])('a consumer %s creates no table', (_, setUp) => {
+  const { template, consumer } = setUp()
   template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   expect(consumer.inboxTable).toBeUndefined()
 })
@@ -47,7 +58,7 @@ const sk = { name: 'sk', type: STRING }
 
 const inboxIn =
   (table: (stack: Stack) => Table | TableV2, more: UntypedProps = {}) =>
-  (stack: Stack): UntypedProps => ({ inbox: { table: table(stack), ...more } })
+  (stack: Stack): ConsumerStackProps => ({ ...TRANSACTIONAL, inbox: { table: table(stack), ...more } })
 
 describe('an inbox in a suitable table of this app', () => {
   it.each<[string, (stack: Stack) => Table | TableV2, UntypedProps]>([
@@ -67,7 +78,7 @@ describe('an inbox in a suitable table of this app', () => {
       { keys: { partitionKey: 'id' }, ttlAttribute: 'until' },
     ],
   ])('accepts %s', (_, table, more) => {
-    const { template, consumer } = setUpOlderConsumerStack(inboxIn(table, more))
+    const { template, consumer } = setUpConsumerStack(inboxIn(table, more))
     expect(template).not.toThrow()
     expect(consumer.inboxTable?.node.id).toBe('Orders')
   })
@@ -105,7 +116,7 @@ describe('an inbox in an unsuitable table of this app', () => {
       "The table's key attribute `pk` must be a string (`S`), but it is `N`. The inbox needs another table.",
     ],
   ])('fails synth and names the fix, if the table has %s', (_, table, more, error) => {
-    expect(messageOf(setUpOlderConsumerStack(inboxIn(table, more)).template)).toContain(
+    expect(messageOf(setUpConsumerStack(inboxIn(table, more)).template)).toContain(
       `[Shop/Outbox/Shipping] ${error}`,
     )
   })
@@ -113,36 +124,46 @@ describe('an inbox in an unsuitable table of this app', () => {
   it.each([
     ['transaction', true],
     ['outside', false],
-  ])('with strong multi-Region consistency and `effects: %s`, synth fails: %s', (effects, isRejected) => {
-    const table = (stack: Stack) =>
-      new TableV2(stack, 'Orders', {
-        partitionKey: pk,
-        sortKey: sk,
-        timeToLiveAttribute: 'expiresAt',
-        multiRegionConsistency: MultiRegionConsistency.STRONG,
-        replicas: [{ region: 'us-east-2' }, { region: 'us-west-2' }],
-      })
-    const run = setUpOlderConsumerStack(inboxIn(table, { effects }), {
-      env: { region: 'us-east-1' },
-    }).template
-    const attempt = expect(run)
-    if (isRejected)
-      attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
-    else attempt.not.toThrow()
-  })
+  ] as const)(
+    'with strong multi-Region consistency and `effects: %s`, synth fails: %s',
+    (effects, isRejected) => {
+      const table = (stack: Stack) =>
+        new TableV2(stack, 'Orders', {
+          partitionKey: pk,
+          sortKey: sk,
+          timeToLiveAttribute: 'expiresAt',
+          multiRegionConsistency: MultiRegionConsistency.STRONG,
+          replicas: [{ region: 'us-east-2' }, { region: 'us-west-2' }],
+        })
+      const run = setUpConsumerStack(
+        (stack) => ({ definition: { effects }, inbox: { table: table(stack) } }),
+        {
+          env: { region: 'us-east-1' },
+        },
+      ).template
+      const attempt = expect(run)
+      if (isRejected)
+        attempt.toThrow('strong multi-Region consistency, which does not support TransactWriteItems')
+      else attempt.not.toThrow()
+    },
+  )
 })
 
 describe('an inbox in an imported table', () => {
   it('trusts `tableHas`', () => {
     const props = (stack: Stack) => ({
+      ...TRANSACTIONAL,
       inbox: { table: Table.fromTableName(stack, 'Orders', 'orders'), tableHas: { timeToLive: true } },
     })
-    expect(setUpOlderConsumerStack(props).template).not.toThrow()
+    expect(setUpConsumerStack(props).template).not.toThrow()
   })
 
   it('rejects a table without TTL, and shows the command that enables it', () => {
-    const props = (stack: Stack) => ({ inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') } })
-    expect(messageOf(() => setUpOlderConsumerStack(props))).toBe(
+    const props = (stack: Stack) => ({
+      ...TRANSACTIONAL,
+      inbox: { table: Table.fromTableName(stack, 'Orders', 'orders') },
+    })
+    expect(messageOf(() => setUpConsumerStack(props))).toBe(
       `OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:
 - The table needs time to live, and can have only one attribute for it. If yours has one, set \`inbox.ttlAttribute\` to its name. If not, run this command and set \`inbox.ttlAttribute: 'obExpiresAt'\`. DynamoDB then deletes every item whose \`obExpiresAt\` has passed, including your own.
     aws dynamodb update-time-to-live --table-name orders --time-to-live-specification Enabled=true,AttributeName=obExpiresAt
@@ -168,13 +189,14 @@ describe('an inbox in an imported table', () => {
     ],
   ])('rejects %s', (_, more, error) => {
     const props = (stack: Stack) => ({
+      ...TRANSACTIONAL,
       inbox: {
         table: Table.fromTableName(stack, 'Orders', 'orders'),
         tableHas: { timeToLive: true },
         ...more,
       },
     })
-    expect(messageOf(() => setUpOlderConsumerStack(props))).toContain(`- ${error}`)
+    expect(messageOf(() => setUpConsumerStack(props))).toContain(`- ${error}`)
   })
 })
 
@@ -207,16 +229,21 @@ describe('validating `inbox`', () => {
       'Expected `inbox.ttl` to be at least 2419200 seconds (`retention` plus 14 days in the dead-letter queue, so that the inbox still knows a redriven event), got `2332800` seconds',
     ],
     [
-      'an unknown value for `effects`',
-      { inbox: { effects: 'inside' } },
-      "Expected `inbox.effects` to be 'transaction' or 'outside', got `inside` (string)",
-    ],
-    [
       '`keys` without `table`',
       { inbox: { keys: { partitionKey: 'id' } } },
       "Expected no `inbox.keys` without `inbox.table`: the inbox's own table has fixed settings. Leave it out, or pass your table.",
     ],
   ])('rejects %s', (_, props, error) => {
+    expect(consumerErrors({ ...TRANSACTIONAL, ...props })).toEqual([error])
+  })
+
+  it.each<[string, UntypedProps, string]>([
+    [
+      'an unknown value for `effects`',
+      { inbox: { effects: 'inside' } },
+      "Expected `inbox.effects` to be 'transaction' or 'outside', got `inside` (string)",
+    ],
+  ])('rejects %s in the older form', (_, props, error) => {
     expect(olderConsumerErrors(props)).toEqual([error])
   })
 
@@ -227,37 +254,42 @@ describe('validating `inbox`', () => {
       { inbox: { ttl: Duration.days(15) }, retention: Duration.days(1) },
     ],
   ])('accepts %s', (_, props) => {
-    expect(setUpOlderConsumerStack(props).template).not.toThrow()
+    expect(setUpConsumerStack({ ...TRANSACTIONAL, ...props }).template).not.toThrow()
   })
 
   it.each<[string, (stack: Stack) => UntypedProps, string]>([
     [
       'an imported table in another Region',
-      (stack) => ({ inbox: { table: importedTable(stack, OTHER_REGION), tableHas: { timeToLive: true } } }),
+      (stack) => ({
+        ...TRANSACTIONAL,
+        inbox: { table: importedTable(stack, OTHER_REGION), tableHas: { timeToLive: true } },
+      }),
       '`inbox.table` to be in eu-west-1, the Region of the consumer, got one in us-east-1.',
     ],
     [
       'a table of a stack in another account',
-      (stack) => ({ inbox: { table: tableOfTheApp(stack, OTHER_ACCOUNT) } }),
+      (stack) => ({ ...TRANSACTIONAL, inbox: { table: tableOfTheApp(stack, OTHER_ACCOUNT) } }),
       '`inbox.table` to be in 111122223333, the account of the consumer, got one in 444455556666.',
     ],
   ])('rejects %s', (_, props, error) => {
-    const [first] = olderConsumerErrors(props, { env: HERE })
+    const [first] = consumerErrors(props, { env: HERE })
     expect(first).toContain(`Expected ${error}`)
   })
 })
 
 describe('two consumers with the same name', () => {
+  const billing = defineConsumer('Billing', { events: [orderPaid], effects: 'transaction' })
+
   it('cannot share an inbox table', () => {
-    const { stack, outbox, template } = setUpOlderConsumerStack((scope) => ({
+    const { stack, outbox, template } = setUpConsumerStack((scope) => ({
+      ...TRANSACTIONAL,
       inbox: {
         table: Table.fromTableName(scope, 'Imported', 'orders'),
         tableHas: { timeToLive: true },
       },
     }))
-    outbox.addConsumer('Billing', {
+    outbox.addConsumer(billing, {
       consumerName: 'Shipping',
-      events: ['OrderPaid'],
       handler: handlerFunction(stack, 'Other'),
       inbox: { table: Table.fromTableName(stack, 'Again', 'orders'), tableHas: { timeToLive: true } },
     })
@@ -267,9 +299,9 @@ describe('two consumers with the same name', () => {
   })
 
   it('are allowed if each has a separate inbox table', () => {
-    const { stack, outbox, template } = setUpOlderConsumerStack({ inbox: true })
+    const { stack, outbox, template } = setUpConsumerStack(TRANSACTIONAL)
     const handler = handlerFunction(stack, 'Other')
-    outbox.addConsumer('Billing', { consumerName: 'Shipping', events: ['OrderPaid'], handler, inbox: true })
+    outbox.addConsumer(billing, { consumerName: 'Shipping', handler })
     expect(template).not.toThrow()
   })
 })

@@ -4,10 +4,10 @@ import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { expect, it } from 'vitest'
 import { ENVIRONMENT, parseKeeperEnvironment } from '../../../lib/environment.js'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
-const forever = setUpOlderConsumerStack({ retry: true }).template()
+const forever = setUpConsumerStack().template()
 
 const bucketOf = (template: typeof forever) =>
   resource(template, 'AWS::S3::Bucket', 'OutboxShippingDeadLetterBucket')
@@ -26,7 +26,7 @@ it("the bucket's logical ID never changes, because a new bucket would hide the o
   ])
 })
 
-const limited = setUpOlderConsumerStack((stack) => ({
+const limited = setUpConsumerStack((stack) => ({
   retry: { keepDeadLettersFor: Duration.days(5) },
   encryptionKey: new Key(stack, 'Key'),
 })).template()

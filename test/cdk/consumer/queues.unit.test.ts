@@ -4,17 +4,18 @@ import { describe, expect, it } from 'vitest'
 import {
   type ConsumerStackSetup,
   handlerFunction,
+  setUpConsumerStack,
   setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
-const defaultTemplate = setUpOlderConsumerStack().template()
+const defaultTemplate = setUpConsumerStack().template()
 const DAY = 24 * 60 * 60
 
-function consumerResource(type: string, id: string, props?: Parameters<typeof setUpOlderConsumerStack>[0]) {
-  return resource(props === undefined ? defaultTemplate : setUpOlderConsumerStack(props).template(), type, id)
+function consumerResource(type: string, id: string, props?: Parameters<typeof setUpConsumerStack>[0]) {
+  return resource(props === undefined ? defaultTemplate : setUpConsumerStack(props).template(), type, id)
 }
 
 describe.each(QUEUES)('%s', (id) => {
@@ -39,32 +40,35 @@ describe.each(QUEUES)('%s', (id) => {
   })
 })
 
-const queue = (props?: Parameters<typeof setUpOlderConsumerStack>[0], id = 'OutboxShippingQueue') =>
+const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
   consumerResource('AWS::SQS::Queue', id, props).Properties
+
+const olderQueue = (props?: Parameters<typeof setUpOlderConsumerStack>[0]) =>
+  resource(setUpOlderConsumerStack(props).template(), 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
 
 const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
 
 describe('the queue', () => {
-  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default', () => {
-    expect(queue()).toMatchObject({
+  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default in the older form', () => {
+    expect(olderQueue()).toMatchObject({
       RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 5 },
     })
-    expect(queue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
-    expect(queue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
+    expect(olderQueue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
+    expect(olderQueue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
   })
 
   it("cannot be another queue's dead-letter queue, which would bypass its policy", () => {
     expect(queue()).toMatchObject({ RedriveAllowPolicy: { redrivePermission: 'denyAll' } })
   })
 
-  it('has a default visibility timeout of six handler timeouts plus the batching window', () => {
+  it('has a default visibility timeout of six handler timeouts plus the batching window, in the older form', () => {
     const handler = (seconds: number) => (stack: Parameters<typeof handlerFunction>[0]) => ({
       handler: handlerFunction(stack, 'Timed', { timeout: Duration.seconds(seconds) }),
     })
-    expect(queue()).toMatchObject({ VisibilityTimeout: 18 })
-    expect(queue(handler(20))).toMatchObject({ VisibilityTimeout: 120 })
-    expect(queue({ maxBatchingWindow: Duration.seconds(5) })).toMatchObject({ VisibilityTimeout: 23 })
-    expect(queue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
+    expect(olderQueue()).toMatchObject({ VisibilityTimeout: 18 })
+    expect(olderQueue(handler(20))).toMatchObject({ VisibilityTimeout: 120 })
+    expect(olderQueue({ maxBatchingWindow: Duration.seconds(5) })).toMatchObject({ VisibilityTimeout: 23 })
+    expect(olderQueue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
   })
 
   it('uses `retention`, while the dead-letter queue keeps 14 days', () => {
@@ -155,18 +159,18 @@ describe('a FIFO queue', () => {
 })
 
 describe('reading a dead letter never moves it', () => {
-  it.each([{ maxReceiveCount: 1000 }, { fifo: true }])(
-    'with %j, no queue of failed messages has a redrive policy',
-    (props) => {
-      const queues = setUpOlderConsumerStack(props).template().findResources('AWS::SQS::Queue')
-      const failureQueues = Object.entries(queues).filter(([id]) =>
-        /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
-      )
-      expect(failureQueues).toHaveLength(4)
-      // A message keeps its receive count from the first queue, so the first read could reach any limit here.
-      expect(failureQueues.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
-    },
-  )
+  it.each([
+    [{ maxReceiveCount: 1000 }, setUpOlderConsumerStack],
+    [{ fifo: true }, setUpConsumerStack],
+  ])('with %j, no queue of failed messages has a redrive policy', (props, setUp) => {
+    const queues = setUp(props).template().findResources('AWS::SQS::Queue')
+    const failureQueues = Object.entries(queues).filter(([id]) =>
+      /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
+    )
+    expect(failureQueues).toHaveLength(4)
+    // A message keeps its receive count from the first queue, so the first read could reach any limit here.
+    expect(failureQueues.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
+  })
 })
 
 it('SQS can move undelivered events, because an empty queue names their queue as its dead-letter queue', () => {
@@ -196,7 +200,7 @@ const oneWarningWith = (text: string): unknown[] => [expect.stringContaining(tex
 
 describe("changing the handler's timeout after addConsumer", () => {
   it('updates the visibility timeout, if an aspect makes the change', () => {
-    const setup = setUpOlderConsumerStack()
+    const setup = setUpConsumerStack()
     Aspects.of(setup.consumer.handler).add({
       visit: (node) => {
         if (node instanceof CfnFunction) node.timeout = 60
@@ -206,7 +210,7 @@ describe("changing the handler's timeout after addConsumer", () => {
   })
 
   it('updates the visibility timeout, if overrides change the timeout and the batching window', () => {
-    const setup = setUpOlderConsumerStack()
+    const setup = setUpConsumerStack()
     override(setup.consumer.handler, 'Timeout', 60)
     override(setup.consumer.mapping, 'MaximumBatchingWindowInSeconds', 5)
     expect(deployedSettings(setup)).toMatchObject({ visibility: 365, warnings: [] })
@@ -232,6 +236,7 @@ describe("changing the handler's timeout after addConsumer", () => {
   })
 })
 
+/** The form makes no difference to the mapping, and the older one is quicker to synthesise. */
 function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
   return setUpOlderConsumerStack((stack) => ({
     handler: handlerFunction(stack, 'Handler', handler),
@@ -258,7 +263,7 @@ describe('a handler with reserved concurrency', () => {
   )
 
   it('gets a mapping limit after an override too, and the warning can be acknowledged', () => {
-    const setup = setUpOlderConsumerStack()
+    const setup = setUpConsumerStack()
     override(setup.consumer.handler, 'ReservedConcurrentExecutions', 1)
     Annotations.of(setup.consumer).acknowledgeWarning('serverless-outbox:reservedConcurrency')
     expect(deployedSettings(setup)).toMatchObject({ scaling: { MaximumConcurrency: 2 }, warnings: [] })

@@ -1,14 +1,13 @@
 import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
-import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { olderConsumerErrors } from '../synth-errors.js'
+import {
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
+import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
 
 it.each<[string, UntypedProps, string]>([
-  [
-    'a `maxReceiveCount` of zero',
-    { maxReceiveCount: 0 },
-    'Expected `maxReceiveCount` to be a whole number from 1 to 1000, got `0` (number)',
-  ],
   [
     'a `batchSize` of zero',
     { batchSize: 0 },
@@ -54,10 +53,27 @@ it.each<[string, UntypedProps, string]>([
     { visibilityTimeout: Duration.seconds(22), maxBatchingWindow: Duration.seconds(5) },
     "Expected `visibilityTimeout` to be 23 to 43200 seconds (at least six times the handler's timeout plus `maxBatchingWindow`), got `22` seconds",
   ],
+])('rejects %s', (_, props, error) => {
+  expect(consumerErrors(props)).toEqual([error])
+})
+
+it.each<[string, UntypedProps]>([
+  ['the highest `batchSize`', { batchSize: 10_000, maxBatchingWindow: Duration.seconds(1) }],
+  ['the highest `batchSize` with `fifo`', { batchSize: 10, fifo: true }],
+  ['the longest `maxBatchingWindow`', { maxBatchingWindow: Duration.seconds(300) }],
+  ['the lowest `maxConcurrency`', { maxConcurrency: 2 }],
+  ['the highest `maxConcurrency`', { maxConcurrency: 1000 }],
+  ['the shortest `visibilityTimeout`', { visibilityTimeout: Duration.seconds(18) }],
+  ['the longest `visibilityTimeout`', { visibilityTimeout: Duration.hours(12) }],
+])('accepts %s', (_, props) => {
+  expect(setUpConsumerStack(props).template).not.toThrow()
+})
+
+it.each<[string, UntypedProps, string]>([
   [
-    'a `visibilityTimeout` above 12 hours',
-    { visibilityTimeout: Duration.hours(13) },
-    "Expected `visibilityTimeout` to be 18 to 43200 seconds (at least six times the handler's timeout plus `maxBatchingWindow`), got `46800` seconds",
+    'a `maxReceiveCount` of zero',
+    { maxReceiveCount: 0 },
+    'Expected `maxReceiveCount` to be a whole number from 1 to 1000, got `0` (number)',
   ],
   [
     'a `retention` too short for the default tries',
@@ -69,20 +85,18 @@ it.each<[string, UntypedProps, string]>([
     { maxReceiveCount: 1000, visibilityTimeout: Duration.hours(1) },
     'Expected `retention` to be more than 3600000 seconds (1000 tries of 3600 s each must fit, or SQS deletes unhandled messages), got `1209600` seconds',
   ],
-])('rejects %s', (_, props, error) => {
+  [
+    'a `visibilityTimeout` above 12 hours',
+    { visibilityTimeout: Duration.hours(13) },
+    "Expected `visibilityTimeout` to be 18 to 43200 seconds (at least six times the handler's timeout plus `maxBatchingWindow`), got `46800` seconds",
+  ],
+])('rejects %s in the older form', (_, props, error) => {
   expect(olderConsumerErrors(props)).toEqual([error])
 })
 
 it.each<[string, UntypedProps]>([
   ['the shortest `retention`', { retention: Duration.seconds(91) }],
   ['the highest `maxReceiveCount`', { maxReceiveCount: 1000 }],
-  ['the highest `batchSize`', { batchSize: 10_000, maxBatchingWindow: Duration.seconds(1) }],
-  ['the highest `batchSize` with `fifo`', { batchSize: 10, fifo: true }],
-  ['the longest `maxBatchingWindow`', { maxBatchingWindow: Duration.seconds(300) }],
-  ['the lowest `maxConcurrency`', { maxConcurrency: 2 }],
-  ['the highest `maxConcurrency`', { maxConcurrency: 1000 }],
-  ['the shortest `visibilityTimeout`', { visibilityTimeout: Duration.seconds(18) }],
-  ['the longest `visibilityTimeout`', { visibilityTimeout: Duration.hours(12) }],
-])('accepts %s', (_, props) => {
+])('accepts %s in the older form', (_, props) => {
   expect(setUpOlderConsumerStack(props).template).not.toThrow()
 })

@@ -4,8 +4,12 @@ import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-consumer.js'
 import {
+  type ConsumerStackProps,
   handlerFunction,
+  ORDERED,
+  setUpConsumerStack,
   setUpOlderConsumerStack,
+  TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
@@ -16,7 +20,7 @@ const DAY = 24 * 60 * 60
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 describe('a consumer with retry', () => {
-  const template = setUpOlderConsumerStack({ retry: true }).template()
+  const template = setUpConsumerStack().template()
 
   it("gives its handler the schedule and the queue's limits", () => {
     expect(variables(template, 'Handler')).toMatchObject({
@@ -35,7 +39,7 @@ describe('a consumer with retry', () => {
   })
 
   it('gives its handler the limits that an override set', () => {
-    const { consumer, template } = setUpOlderConsumerStack({ retry: true })
+    const { consumer, template } = setUpConsumerStack()
     override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
     override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
     expect(variables(template(), 'Handler')).toMatchObject({
@@ -72,7 +76,7 @@ describe('a function that never runs', () => {
   )
 
   it('gets only enough extra receives for `giveUpAfter`', () => {
-    const overridden = setUpOlderConsumerStack({ retry: true })
+    const overridden = setUpConsumerStack()
     override(overridden.consumer.queue, 'VisibilityTimeout', 1800)
     expect(queueOf(overridden.template(), 'OutboxShippingQueue')).toEqual([1800, 219 + 48])
   })
@@ -81,7 +85,7 @@ describe('a function that never runs', () => {
     const holding = setUpDefinedConsumer(ledger, { visibilityTimeout: Duration.minutes(15) })
     expect(queueOf(Template.fromStack(holding.stack), 'ConsumerQueue')).toEqual([900, (7 * DAY) / 900])
     const retry = { keepDeadLettersFor: Duration.days(2) }
-    const limited = setUpOlderConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
+    const limited = setUpConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
     expect(queueOf(limited.template(), 'OutboxShippingQueue')).toEqual([180, 474])
   })
 
@@ -123,19 +127,21 @@ it.each([
   },
 )
 
-it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
-  const { stack } = setUpOlderConsumerStack((stack) => ({
-    retry: true,
-    handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
-  }))
-  expect(warningsOf(stack)).toEqual([])
-})
+it.each([3, 30, 300, 900])(
+  'the defaults of `retry: true` fit a handler with a timeout of %i s',
+  (timeout) => {
+    const { stack } = setUpOlderConsumerStack((stack) => ({
+      retry: true,
+      handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
+    }))
+    expect(warningsOf(stack)).toEqual([])
+  },
+)
 
 describe('`retry` with `hold`', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
-    const { stack, template } = setUpOlderConsumerStack((stack) => ({
-      ...HELD,
-      retry: true,
+    const { stack, template } = setUpConsumerStack((stack) => ({
+      ...ORDERED,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
     }))
     expect(variables(template(), 'Handler')['OUTBOX_HOLD_DEADLINE_SECONDS']).toBe(
@@ -173,25 +179,13 @@ describe('`retry` with `hold`', () => {
   })
 
   it('synth warns about a deadline that ends before the retries do', () => {
-    const { stack } = setUpOlderConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
+    const { stack } = setUpConsumerStack({ ...ORDERED, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
 
-it.each<[string, UntypedProps, string]>([
-  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
+it.each<[string, ConsumerStackProps, string]>([
   ['a number as a duration', { retry: { giveUpAfter: 60 } }, 'Expected `retry.giveUpAfter` to be a Duration'],
-  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
-  [
-    'a `giveUpAfter` above half the retention',
-    { retry: true, retention: Duration.days(1) },
-    'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
-  ],
-  [
-    'a base above the cap',
-    { retry: { backoffBase: Duration.hours(1) } },
-    'Expected `retry.backoffBase` to be 1 to 900 seconds',
-  ],
   [
     'a wait that SQS may refuse',
     { retry: { backoffCap: Duration.hours(12) } },
@@ -201,21 +195,6 @@ it.each<[string, UntypedProps, string]>([
     'a value that only the deployment knows',
     { retry: { giveUpAfter: Duration.seconds(Token.asNumber({ Ref: 'Seconds' })) } },
     'Expected `retry.giveUpAfter` to be known at synth',
-  ],
-  [
-    'more tries than SQS counts',
-    { retry: { backoffCap: Duration.minutes(1) } },
-    "Expected `retry` to need at most 1000 tries, which is SQS's limit",
-  ],
-  [
-    'too many tries together with hold',
-    { ...HELD, retry: { backoffCap: Duration.seconds(200) }, hold: { retryAfter: Duration.seconds(1) } },
-    'Set a longer `retry.backoffCap` or `hold.retryAfter`',
-  ],
-  [
-    'crashes that would outlast the queue',
-    { retry: true, visibilityTimeout: Duration.hours(2) },
-    '219 tries of 7200 s each if the handler crashes',
   ],
   [
     'a `keepDeadLettersFor` that can end before the last try',
@@ -229,10 +208,43 @@ it.each<[string, UntypedProps, string]>([
   ],
   [
     'an `inbox.ttl` that can end while an event is retried',
-    { retry: true, inbox: { ttl: Duration.days(1) } },
+    { ...TRANSACTIONAL, inbox: { ttl: Duration.days(1) } },
     'Expected `inbox.ttl` to be at least',
   ],
 ])('synth refuses %s, with one error', (_, props, expected) => {
+  const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
+  expect(errors).toEqual([expect.stringContaining(expected)])
+})
+
+it.each<[string, UntypedProps, string]>([
+  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
+  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
+  [
+    'a `giveUpAfter` above half the retention',
+    { retry: true, retention: Duration.days(1) },
+    'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
+  ],
+  [
+    'crashes that would outlast the queue',
+    { retry: true, visibilityTimeout: Duration.hours(2) },
+    '219 tries of 7200 s each if the handler crashes',
+  ],
+  [
+    'a base above the cap',
+    { retry: { backoffBase: Duration.hours(1) } },
+    'Expected `retry.backoffBase` to be 1 to 900 seconds',
+  ],
+  [
+    'more tries than SQS counts',
+    { retry: { backoffCap: Duration.minutes(1) } },
+    "Expected `retry` to need at most 1000 tries, which is SQS's limit",
+  ],
+  [
+    'too many tries together with hold',
+    { ...HELD, retry: { backoffCap: Duration.seconds(200) }, hold: { retryAfter: Duration.seconds(1) } },
+    'Set a longer `retry.backoffCap` or `hold.retryAfter`',
+  ],
+])('synth refuses %s in the older form, with one error', (_, props, expected) => {
   const [, ...errors] = messageOf(() => setUpOlderConsumerStack(props)).split('\n- ')
   expect(errors).toEqual([expect.stringContaining(expected)])
 })

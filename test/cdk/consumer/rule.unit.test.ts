@@ -5,25 +5,23 @@ import { describe, expect, it } from 'vitest'
 import { REPLAY_MARK } from '../../../lib/store/layout.js'
 import { compilePattern } from '../../../local/cloud/events/pattern/event-pattern.js'
 import {
+  type ConsumerStackProps,
   consumerInOtherStack,
   handlerFunction,
+  setUpConsumerStack,
   setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
-import { olderConsumerErrors } from '../synth-errors.js'
+import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
 
 const patterns = new Map<string, unknown>()
 
 /** Synthesises only once for the same props. */
-function patternOf(props: UntypedProps): unknown {
-  const key = JSON.stringify(props)
+function patternOf(props: ConsumerStackProps, setUp = setUpConsumerStack): unknown {
+  const key = JSON.stringify([setUp.name, props])
   if (!patterns.has(key)) {
-    const rule = resource(
-      setUpOlderConsumerStack(props).template(),
-      'AWS::Events::Rule',
-      'OutboxShippingRule',
-    )
+    const rule = resource(setUp(props).template(), 'AWS::Events::Rule', 'OutboxShippingRule')
     patterns.set(key, rule.Properties['EventPattern'])
   }
   return patterns.get(key)
@@ -31,7 +29,7 @@ function patternOf(props: UntypedProps): unknown {
 
 it('the event pattern contains only what the props ask for', () => {
   expect(patternOf({ replays: true })).toEqual({ source: ['orders'], 'detail-type': ['OrderPaid'] })
-  expect(patternOf({ replays: true, allEventsOf: 'Order' })).toEqual({
+  expect(patternOf({ replays: true, definition: { allEventsOf: 'Order' } })).toEqual({
     source: ['orders'],
     detail: { metadata: { aggregateType: ['Order'] } },
   })
@@ -53,10 +51,10 @@ const EVENT = {
   },
 }
 
-const matches = (props: UntypedProps, changes: Readonly<Record<string, unknown>> = {}): boolean =>
+const matches = (props: ConsumerStackProps, changes: Readonly<Record<string, unknown>> = {}): boolean =>
   compilePattern(patternOf(props)).matches({ ...EVENT, ...changes })
 
-describe('the pattern for `events`', () => {
+describe('the pattern for `events` in the older form', () => {
   const props = { events: ['OrderPlaced', { type: 'OrderPaid' }] }
 
   it.each([
@@ -65,7 +63,9 @@ describe('the pattern for `events`', () => {
     ['a type that is not listed', { 'detail-type': 'OrderCancelled' }, false],
     ['another source', { source: 'carts' }, false],
   ])('%s matches: %s', (_, changes, expected) => {
-    expect(matches(props, changes)).toBe(expected)
+    expect(compilePattern(patternOf(props, setUpOlderConsumerStack)).matches({ ...EVENT, ...changes })).toBe(
+      expected,
+    )
   })
 })
 
@@ -77,7 +77,7 @@ describe('the pattern for `allEventsOf`', () => {
     ['another aggregate type', metadata('Cart'), false],
     ['another source', { source: 'carts' }, false],
   ])('%s matches: %s', (_, changes, expected) => {
-    expect(matches({ allEventsOf: 'Order' }, changes)).toBe(expected)
+    expect(matches({ definition: { allEventsOf: 'Order' } }, changes)).toBe(expected)
   })
 })
 
@@ -96,7 +96,7 @@ describe('the pattern for `filter`', () => {
     ],
   ])('%s matches: %s', (_, filter, expected) => {
     expect(matches({ filter })).toBe(expected)
-    expect(matches({ filter, allEventsOf: 'Order' })).toBe(expected)
+    expect(matches({ filter, definition: { allEventsOf: 'Order' } })).toBe(expected)
   })
 })
 
@@ -109,7 +109,7 @@ describe('the pattern for `replays`', () => {
 
   it.each(REPLAYS)('by default, excludes an event replayed by %s', (_, changes) => {
     expect(matches({}, changes)).toBe(false)
-    expect(matches({ allEventsOf: 'Order' }, changes)).toBe(false)
+    expect(matches({ definition: { allEventsOf: 'Order' } }, changes)).toBe(false)
   })
 
   it.each(REPLAYS)('with `replays: true`, matches an event replayed by %s', (_, changes) => {
@@ -126,6 +126,41 @@ describe('the pattern for `replays`', () => {
 })
 
 describe('validating the choice of events', () => {
+  it.each<[string, ConsumerStackProps, string]>([
+    [
+      'a filter on `aggregateType` with `allEventsOf`',
+      { definition: { allEventsOf: 'Order' }, filter: { metadata: { aggregateType: ['Cart'] } } },
+      'Expected no `aggregateType` in `filter.metadata`: `allEventsOf` already sets it. Leave it out.',
+    ],
+    [
+      'an empty `filter`',
+      { filter: {} },
+      'Expected `filter` to have `metadata`, `context` or `data`, got none. Leave it out, or say what to match.',
+    ],
+    [
+      'a filter with an empty list',
+      { filter: { data: { a: [] } } },
+      'Expected `filter.data.a` to list at least one value, got none',
+    ],
+    [
+      'a filter with an empty object',
+      { filter: { data: { a: {} } } },
+      'Expected `filter.data.a` to name at least one field, got none',
+    ],
+    [
+      'a filter value that is not a list',
+      { filter: { context: { tenant: 'acme' } } },
+      'Expected `filter.context.tenant` to be a list of allowed values, got string. Wrap it in `[ ]`.',
+    ],
+    [
+      '`context` inside `filter.metadata`',
+      { filter: { metadata: { context: { tenant: ['acme'] } } } },
+      'Expected `filter.metadata` to have no `context`. Set `filter.context`.',
+    ],
+  ])('rejects %s', (_, props, error) => {
+    expect(consumerErrors(props)).toEqual([error])
+  })
+
   it.each<[string, UntypedProps, string]>([
     [
       'an empty `events`',
@@ -173,41 +208,11 @@ describe('validating the choice of events', () => {
       'Expected `allEventsOf` to be an aggregate type: not empty, without `#`, got `` (string)',
     ],
     [
-      'a filter on `aggregateType` with `allEventsOf`',
-      { allEventsOf: 'Order', filter: { metadata: { aggregateType: ['Cart'] } } },
-      'Expected no `aggregateType` in `filter.metadata`: `allEventsOf` already sets it. Leave it out.',
-    ],
-    [
-      'an empty `filter`',
-      { filter: {} },
-      'Expected `filter` to have `metadata`, `context` or `data`, got none. Leave it out, or say what to match.',
-    ],
-    [
-      'a filter with an empty list',
-      { filter: { data: { a: [] } } },
-      'Expected `filter.data.a` to list at least one value, got none',
-    ],
-    [
-      'a filter with an empty object',
-      { filter: { data: { a: {} } } },
-      'Expected `filter.data.a` to name at least one field, got none',
-    ],
-    [
-      'a filter value that is not a list',
-      { filter: { context: { tenant: 'acme' } } },
-      'Expected `filter.context.tenant` to be a list of allowed values, got string. Wrap it in `[ ]`.',
-    ],
-    [
       '`outbox` together with `eventBus` and `source`',
       { source: 'aws.orders', eventBus: { eventBusName: 'never looked at' } },
       'Expected `outbox`, or `eventBus` and `source`, got both. Leave one out.',
     ],
-    [
-      '`context` inside `filter.metadata`',
-      { filter: { metadata: { context: { tenant: ['acme'] } } } },
-      'Expected `filter.metadata` to have no `context`. Set `filter.context`.',
-    ],
-  ])('rejects %s', (_, props, error) => {
+  ])('rejects %s in the older form', (_, props, error) => {
     expect(olderConsumerErrors(props)).toEqual([error])
   })
 
@@ -217,7 +222,7 @@ describe('validating the choice of events', () => {
 
   it('rejects an event pattern that is too long for EventBridge', () => {
     const data = { id: Array.from({ length: 300 }, (_, index) => `order-${index}`) }
-    expect(messageOf(() => setUpOlderConsumerStack({ filter: { data } }))).toMatch(
+    expect(messageOf(() => setUpConsumerStack({ filter: { data } }))).toMatch(
       /Expected the event pattern to have at most 2048 characters, got \d+\. Name fewer `events`, shorten `filter`, or make two consumers\.$/,
     )
   })

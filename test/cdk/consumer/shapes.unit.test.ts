@@ -1,12 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 
 describe('a consumer of an event with a `shape`', () => {
-  const events = [{ type: 'OrderPaid', aggregateType: 'Order', shape: 'flat' }]
+  const definition = { events: [{ ...orderPaid, shape: 'flat' as const }] }
 
   it.each([{ filter: { data: { a: [1] } } }, { fifo: true }])('rejects %j', (props) => {
-    expect(messageOf(() => setUpOlderConsumerStack({ events, ...props }))).toContain('it has a `shape`')
+    expect(messageOf(() => setUpConsumerStack({ definition, ...props }))).toContain('it has a `shape`')
   })
 
   it.each([
@@ -15,7 +16,7 @@ describe('a consumer of an event with a `shape`', () => {
     [{ allEventsOf: 'Order' }, 1],
     [{ allEventsOf: 'Invoice' }, 0],
   ])('another consumer with %j causes %i warnings about the event', (selection, count) => {
-    const { stack, outbox } = setUpOlderConsumerStack({ events })
+    const { stack, outbox } = setUpConsumerStack({ definition })
     outbox.addConsumer('Audit', { ...selection, handler: handlerFunction(stack, 'Audit') } as never)
     expect(warningsOf(stack).filter((text) => text.includes('does not get `OrderPaid`'))).toHaveLength(count)
   })

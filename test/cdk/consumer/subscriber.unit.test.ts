@@ -3,11 +3,7 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Match } from 'aws-cdk-lib/aws-events'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import {
-  handlerFunction,
-  setUpOlderConsumerStack,
-  type UntypedProps,
-} from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
@@ -117,7 +113,7 @@ it('accepts a field named wildcard, and a filter that is too long for a rule', (
 })
 
 it('cannot start from the earliest event on a classic bus', () => {
-  expect(() => setUpOlderConsumerStack({ startFrom: 'earliest' })).toThrow('a classic bus keeps no events')
+  expect(() => setUpConsumerStack({ startFrom: 'earliest' })).toThrow('a classic bus keeps no events')
 })
 
 it.each([
