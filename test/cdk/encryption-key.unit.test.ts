@@ -6,7 +6,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
-import { expectOutboxWarning, olderConsumerErrors, outboxErrors } from './synth-errors.js'
+import { consumerErrors, expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
 const KEY = { 'Fn::GetAtt': [Match.stringLikeRegexp('^Key'), 'Arn'] }
 const HERE = { account: '111122223333', region: 'eu-west-1' }
@@ -178,7 +178,7 @@ it('rejects a key from another Region, also with an existing table', () => {
 })
 
 it("rejects a consumer's key from another Region", () => {
-  const [first] = olderConsumerErrors(
+  const [first] = consumerErrors(
     (stack) => ({
       encryptionKey: Key.fromKeyArn(stack, 'Key', arn('kms', OTHER_REGION, 'key/8f0e3a4e-0000')),
     }),

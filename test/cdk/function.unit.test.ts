@@ -4,7 +4,11 @@ import { CfnFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { CfnLogGroup, LogGroup, LogGroupClass } from 'aws-cdk-lib/aws-logs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction, setUpOlderConsumerStack } from '../support/cdk/consumer-stack.js'
+import {
+  handlerFunction,
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+} from '../support/cdk/consumer-stack.js'
 import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
 import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
@@ -60,7 +64,7 @@ it.each([
   [3_500, []],
   [4_000, [expect.stringMatching(/about 4\d{3} bytes.*variablesSize/)]],
 ])(
-  'a writer and a handler with %i bytes of their own variables are measured with ours',
+  'a writer and an older consumer with %i bytes of their own variables are measured with ours',
   (bytes, warnings) => {
     const environment = { OWN: 'x'.repeat(bytes) }
     const writing = setUpOutboxStack()
@@ -74,7 +78,7 @@ it.each([
 )
 
 it('warns about each function whose metrics an aspect drops by raising the log level', () => {
-  const { stack } = setUpOlderConsumerStack({ retry: true })
+  const { stack } = setUpConsumerStack()
   Aspects.of(stack).add({
     visit: (construct) => {
       if (construct instanceof CfnFunction)
@@ -106,8 +110,7 @@ it('warns about a log level that only the deployment knows, and not about JSON l
 })
 
 it('warns about each function whose log group an aspect puts in the class Infrequent Access', () => {
-  const { stack } = setUpOlderConsumerStack((scope) => ({
-    retry: true,
+  const { stack } = setUpConsumerStack((scope) => ({
     handler: handlerFunction(scope, 'Handler', { logGroup: new LogGroup(scope, 'Logs') }),
   }))
   Aspects.of(stack).add({

@@ -7,7 +7,7 @@ import { type CfnEventSourceMapping, CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import type { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { OUTBOX_INDEX, OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpOlderConsumerStack } from '../support/cdk/consumer-stack.js'
+import { handlerFunction, ORDERED, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
 import { override, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const defaultTemplate = setUpOutboxStack().template()
@@ -74,7 +74,7 @@ describe('changing a props object after using it', () => {
 
   it("does not change the consumer's `hold`", () => {
     const hold = { deadline: Duration.hours(2) }
-    const { template } = setUpOlderConsumerStack({ allEventsOf: 'Order', inbox: true, hold })
+    const { template } = setUpConsumerStack({ ...ORDERED, hold })
     hold.deadline = Duration.minutes(1)
     expect(variables(template(), 'Handler')).toMatchObject({ OUTBOX_HOLD_DEADLINE_SECONDS: '7200' })
   })

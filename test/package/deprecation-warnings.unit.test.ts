@@ -1,7 +1,7 @@
 import { Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { afterEach, expect, it, vi } from 'vitest'
-import { setUpOlderConsumerStack } from '../support/cdk/consumer-stack.js'
+import { setUpConsumerStack, TRANSACTIONAL } from '../support/cdk/consumer-stack.js'
 
 // In aws-cdk-lib 2.261, every new table reports a deprecation, unless the variable says `quiet`.
 const reported = vi.hoisted((): string[] => [])
@@ -25,7 +25,7 @@ it.each([undefined, 'fail'])(
   "with JSII_DEPRECATED=%s, only the app's own tables report a deprecation",
   (mode) => {
     vi.stubEnv('JSII_DEPRECATED', mode)
-    setUpOlderConsumerStack({ inbox: true })
+    setUpConsumerStack(TRANSACTIONAL)
     new TableV2(new Stack(), 'Mine', { partitionKey: { name: 'id', type: AttributeType.STRING } })
     expect(reported).toEqual(['Mine'])
     expect(process.env['JSII_DEPRECATED']).toBe(mode)

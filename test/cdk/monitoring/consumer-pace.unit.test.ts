@@ -3,19 +3,22 @@ import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
-import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
+import {
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 
 const { hours } = Duration
 
-it.each<[string, Parameters<typeof setUpOlderConsumerStack>[0], number]>([
+it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
   ['a day', {}, 24],
   ['a quarter of a short retention', { retention: hours(8) }, 2],
   [
     "a quarter of your own queue's retention",
     (stack) => {
-      const deadLetterQueue = { queue: new Queue(stack, 'Dead'), maxReceiveCount: 5 }
+      const deadLetterQueue = { queue: new Queue(stack, 'Dead'), maxReceiveCount: 1000 }
       const queue = new Queue(stack, 'Own', { retentionPeriod: hours(12), deadLetterQueue })
       const eventPattern = { source: ['orders'] }
       return { queue, rule: new Rule(stack, 'Rule', { eventPattern, targets: [new SqsQueue(queue)] }) }
@@ -23,11 +26,11 @@ it.each<[string, Parameters<typeof setUpOlderConsumerStack>[0], number]>([
     3,
   ],
 ])('`backlogAlarmAfter` defaults to %s', (_, props, expected) => {
-  expect(setUpOlderConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
+  expect(setUpConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
 })
 
-it('a definition takes `backlogAlarmAfter` too', () => {
-  const { consumer } = setUpDefinedConsumer(shipping, { backlogAlarmAfter: hours(48) })
+it('the older form takes `backlogAlarmAfter` too', () => {
+  const { consumer } = setUpOlderConsumerStack({ backlogAlarmAfter: hours(48) })
   expect(consumer.pace.backlogAlarmAfter.toHours()).toBe(48)
 })
 
@@ -38,5 +41,5 @@ it.each<[UntypedProps, RegExp]>([
   ],
   [{ backlogAlarmAfter: 60 }, /`backlogAlarmAfter` to be a `?Duration/],
 ])('a wrong `backlogAlarmAfter` fails synth: %#', (props, message) => {
-  expect(messageOf(() => setUpOlderConsumerStack(props))).toMatch(message)
+  expect(messageOf(() => setUpConsumerStack(props))).toMatch(message)
 })

@@ -6,7 +6,7 @@ import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { Alarms } from '../../../cli/commands/shared/aws/alarms.js'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf, descriptionText } from '../../support/cdk/monitored-stack.js'
 
@@ -16,8 +16,8 @@ function descriptionOf(stack: Stack, name = 'consumer-dead-letters'): string {
   return descriptionText(alarm?.AlarmDescription ?? '')
 }
 
-const withHandler = (props: (stack: Stack) => Partial<FunctionProps>, more = {}) =>
-  setUpOlderConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', props(stack)), ...more }))
+const withHandler = (props: (stack: Stack) => Partial<FunctionProps>) =>
+  setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', props(stack)) }))
 
 describe("a consumer alarm's log", () => {
   it.each<[string, (stack: Stack) => Partial<FunctionProps>, RegExp]>([
@@ -33,18 +33,14 @@ describe("a consumer alarm's log", () => {
   })
 
   it("is the keeper's for the keeper's alarm", () => {
-    expect(descriptionOf(withHandler(() => ({}), { retry: true }).stack, 'keeper-failing')).toContain(
-      'KeeperLogs',
-    )
+    expect(descriptionOf(withHandler(() => ({})).stack, 'keeper-failing')).toContain('KeeperLogs')
   })
 
   it.each([
     ['consumer-failing', '1h'],
     ['keeper-failing', '3h'],
   ])('reaches as far back as %s does', (name, since) => {
-    expect(descriptionOf(withHandler(() => ({}), { retry: true }).stack, name)).toContain(
-      `--since ${since}\``,
-    )
+    expect(descriptionOf(withHandler(() => ({})).stack, name)).toContain(`--since ${since}\``)
   })
 
   it('needs no second export if it is in another stack', () => {

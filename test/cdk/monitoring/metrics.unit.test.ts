@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { METRIC, METRICS_DIMENSION, METRICS_NAMESPACE } from '../../../lib/telemetry/names.js'
-import { setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 it('metricOfType adds the event type as a second dimension', () => {
@@ -79,7 +79,7 @@ it.each([
 })
 
 describe("a consumer's metrics", () => {
-  const { consumer } = setUpOlderConsumerStack()
+  const { consumer } = setUpConsumerStack()
 
   it.each([
     ['metricWaiting', consumer.metricWaiting(), 'ApproximateNumberOfMessagesVisible', consumer.queue],

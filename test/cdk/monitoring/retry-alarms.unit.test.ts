@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { alarmHistory } from '../../support/cdk/alarm-history.js'
-import { setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import type { AlarmProperties } from '../../support/cdk/monitored-stack.js'
 import { resource } from '../../support/cdk/outbox-stack.js'
 
 describe('keeper-failing', () => {
-  const template = setUpOlderConsumerStack({ retry: true }).template()
+  const template = setUpConsumerStack().template()
   const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxShippingAlarmsKeeperFailing')
 
   /** The consumer is deployed in minute 0. An empty queue stops reporting six hours after its last use. */
@@ -44,7 +44,7 @@ describe('keeper-failing', () => {
 })
 
 describe('consumer-crashing', () => {
-  const template = setUpOlderConsumerStack({ retry: true }).template()
+  const template = setUpConsumerStack().template()
   const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxShippingAlarmsConsumerCrashing')
 
   it('fires once if the function is idle after its crashes', () => {

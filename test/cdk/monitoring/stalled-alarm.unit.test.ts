@@ -4,28 +4,38 @@ import { Duration } from 'aws-cdk-lib'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { alarmHistory, type Minute } from '../../support/cdk/alarm-history.js'
-import { setUpOlderConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  type ConsumerStackSetup,
+  ORDERED,
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+} from '../../support/cdk/consumer-stack.js'
 import { type AlarmProperties, alarmsOf } from '../../support/cdk/monitored-stack.js'
 
 const { minutes, hours } = Duration
-const HOLD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 const CONSUMERS = {
-  standard: {},
-  retrying: { retry: true },
-  FIFO: { fifo: true, retry: true },
-  holding: { ...HOLD, retry: true },
-  'rarely checking': { ...HOLD, hold: { retryAfter: hours(1), deadline: hours(10) } },
-  patient: { visibilityTimeout: minutes(90) },
-  'short-lived': { retention: hours(8) },
-  'short-lived FIFO': { fifo: true, retention: hours(8) },
-} satisfies Record<string, UntypedProps>
+  standard: () => setUpConsumerStack(),
+  FIFO: () => setUpConsumerStack({ fifo: true }),
+  holding: () => setUpConsumerStack(ORDERED),
+  'rarely checking': () =>
+    setUpConsumerStack({ ...ORDERED, hold: { retryAfter: hours(1), deadline: hours(10) } }),
+  patient: () => setUpConsumerStack({ visibilityTimeout: minutes(90) }),
+  'short-lived': () => setUpConsumerStack({ retention: hours(8) }),
+  'short-lived FIFO': () => setUpConsumerStack({ fifo: true, retention: hours(8) }),
+  older: () => setUpOlderConsumerStack(),
+  'older, rarely checking': () =>
+    setUpOlderConsumerStack({
+      allEventsOf: 'Order',
+      inbox: true,
+      hold: { retryAfter: hours(1), deadline: hours(10) },
+    }),
+} satisfies Record<string, () => ConsumerStackSetup>
 type Kind = keyof typeof CONSUMERS
 
 const alarms = new Map<Kind, AlarmProperties | undefined>()
 function alarmOf(kind: Kind): AlarmProperties | undefined {
-  if (!alarms.has(kind))
-    alarms.set(kind, alarmsOf(setUpOlderConsumerStack(CONSUMERS[kind]).template()).get('consumer-stalled'))
+  if (!alarms.has(kind)) alarms.set(kind, alarmsOf(CONSUMERS[kind]().template()).get('consumer-stalled'))
   return alarms.get(kind)
 }
 
@@ -87,6 +97,7 @@ const slow: Scenario = (minute) => ({ visible: minute * 9, received: 1, deleted:
 describe('`consumer-stalled` fires, and stays on', () => {
   it.each<[string, Kind, Scenario, { since: number; value: number }]>([
     ['stopped', 'standard', following(BUSY, stopped), { since: 50, value: 1 }],
+    ['stopped', 'older', following(BUSY, stopped), { since: 50, value: 1 }],
     ['stopped', 'FIFO', following(BUSY, stopped), { since: 50, value: 1 }],
     ['stopped', 'holding', following(BUSY, stopped), { since: 50, value: 1 }],
     [
@@ -96,6 +107,7 @@ describe('`consumer-stalled` fires, and stays on', () => {
       { since: 41, value: 1 },
     ],
     ['throttled or crashing', 'standard', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
+    ['throttled or crashing', 'older', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
     ['throttled or crashing', 'holding', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
     ['throttled or crashing', 'FIFO', following(IDLE, receivedEvery(3)), { since: 26, value: 1 }],
     ['throttled or crashing', 'patient', following(IDLE, receivedEvery(90)), { since: 26, value: 1 }],
@@ -117,7 +129,8 @@ describe('`consumer-stalled` fires, and stays on', () => {
       { since: 91, value: 3 },
     ],
     ['stuck behind a gap', 'rarely checking', following(IDLE, gapEvery(60)), { since: 121, value: 3 }],
-    ['disconnected', 'retrying', following(IDLE, disconnected), { since: 30, value: 4 }],
+    ['stuck behind a gap', 'older, rarely checking', following(IDLE, gapEvery(60)), { since: 121, value: 3 }],
+    ['disconnected', 'standard', following(IDLE, disconnected), { since: 30, value: 4 }],
     [
       'disconnected while its queue is inactive',
       'holding',
@@ -139,13 +152,15 @@ describe('`consumer-stalled` never fires', () => {
     ['is idle', 'holding', () => IDLE],
     ['has never had a metric', 'FIFO', () => ({})],
     ['is busy', 'standard', () => ({ ...BUSY, visible: 3, age: 5 })],
+    ['is busy', 'older', () => ({ ...BUSY, visible: 3, age: 5 })],
     ['gets an event now and then', 'standard', (minute) => (minute % 70 === 0 ? BUSY : IDLE)],
     [
       'is deployed during a run of its keeper',
-      'retrying',
+      'standard',
       (minute) => ({ ...BUSY, ...(minute % 60 === 0 && { disconnected: 1 }) }),
     ],
     ['works off a nightly backlog', 'standard', following(IDLE, nightly)],
+    ['works off a nightly backlog', 'older', following(IDLE, nightly)],
     ['works off a nightly backlog', 'FIFO', following(IDLE, nightly)],
     [
       'holds an event whose predecessor is at the end of a nightly backlog',
@@ -177,7 +192,7 @@ describe('`consumer-stalled` never fires', () => {
     ],
     [
       'retries an event, which `consumer-failing` reports',
-      'retrying',
+      'standard',
       following(
         IDLE,
         receivedEvery(15, (minute) => ({ retryAge: minute * 60 })),
@@ -185,7 +200,7 @@ describe('`consumer-stalled` never fires', () => {
     ],
     [
       'retries an event without `retry`',
-      'standard',
+      'older',
       following(
         IDLE,
         receivedEvery(3, () => ({ failed: 1 })),
@@ -202,7 +217,7 @@ describe('`consumer-stalled` never fires', () => {
     ],
     [
       'reports nothing, as in another language, and needs three tries for an event',
-      'retrying',
+      'standard',
       following(IDLE, (minute) => (minute < 6 ? receivedEvery(3)(minute) : minute === 6 ? BUSY : IDLE)),
     ],
   ])('if the consumer %s (%s)', (_, kind, scenario) => {
@@ -230,6 +245,6 @@ describe('`consumer-stalled`', () => {
   it('describes a stuck aggregate only if the consumer holds events', () => {
     const description = (kind: Kind): string => JSON.stringify(alarmOf(kind)?.AlarmDescription)
     expect(description('holding')).toMatch(/stuck aggregate \(value 3\).*\$\.outcome = \\"stuck\\"/)
-    expect(description('retrying')).not.toContain('stuck')
+    expect(description('standard')).not.toContain('stuck')
   })
 })

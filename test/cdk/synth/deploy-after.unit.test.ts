@@ -2,7 +2,7 @@ import { App, CfnCondition, type CfnResource, Fn, NestedStack, Stack } from 'aws
 import { Template } from 'aws-cdk-lib/assertions'
 import { OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { override, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 /** What the schedules and alarms wait for. `Template` throws on a cycle. */
@@ -21,7 +21,7 @@ const POLICY = 'SweepSchedule after SweepScheduleRoleDefaultPolicy'
 const ALARM = 'NoHeartbeat after SweepSchedule'
 
 it('a schedule starts once its first run can succeed and is counted, and the heartbeat alarm comes last', () => {
-  const { stack } = setUpOlderConsumerStack({ retry: true })
+  const { stack } = setUpConsumerStack()
   expect(waits(stack)).toEqual([RULE, POLICY, 'KeeperSchedule after KeeperScheduleRoleDefaultPolicy', ALARM])
 })
 

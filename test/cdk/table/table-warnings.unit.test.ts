@@ -13,7 +13,7 @@ import {
 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
 import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const { STRING, NUMBER } = AttributeType
@@ -167,7 +167,8 @@ describe('an index key with another type than the outbox writes', () => {
   })
 
   it("gives a warning for an inbox's table", () => {
-    const { stack } = setUpOlderConsumerStack((scope) => ({
+    const { stack } = setUpConsumerStack((scope) => ({
+      ...TRANSACTIONAL,
       inbox: { table: tableV2(scope, { globalSecondaryIndexes: [byExpiry(STRING)] }) },
     }))
     expect(warningsOf(stack)).toEqual([

@@ -2,7 +2,7 @@ import type { Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const appTable = (stack: Stack, timeToLiveAttribute?: string) =>
@@ -30,11 +30,13 @@ describe.each([
   ],
   [
     "an inbox's table",
-    (names) => setUpOlderConsumerStack((stack) => ({ inbox: { table: appTable(stack), ...names } })),
+    (names) =>
+      setUpConsumerStack((stack) => ({ ...TRANSACTIONAL, inbox: { table: appTable(stack), ...names } })),
   ],
   [
     "an inbox's imported table",
-    (names) => setUpOlderConsumerStack((stack) => ({ inbox: { table: importedTable(stack), ...names } })),
+    (names) =>
+      setUpConsumerStack((stack) => ({ ...TRANSACTIONAL, inbox: { table: importedTable(stack), ...names } })),
   ],
 ] satisfies [string, (names: { ttlAttribute?: string }) => unknown][])('when %s has no TTL', (_, setUp) => {
   it("synth proposes a name that the user's items don't have", () => {
