@@ -24,7 +24,7 @@ const cfnRule = ({ rule }: OutboxConsumer): CfnRule => rule.node.defaultChild as
 
 describe("the construct's rule", () => {
   it('is watched, and the keeper may only read it', () => {
-    const { stack, template } = setUpConsumerStack({ retry: true })
+    const { stack, template } = setUpConsumerStack()
     expect(expectations(stack)).toEqual({ watched: 'OutboxShippingRule', isExpected: true })
     expect(
       JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'OutboxShippingKeeperRole')).match(
@@ -56,7 +56,7 @@ describe("the construct's rule", () => {
     ],
     ['the app removes its target', (consumer) => cfnRule(consumer).addPropertyOverride('Targets', [])],
   ])('is not watched if %s', (_, change) => {
-    const { stack, consumer } = setUpConsumerStack({ retry: true })
+    const { stack, consumer } = setUpConsumerStack()
     change(consumer, stack)
     expect(expectations(stack)).toEqual({ watched: undefined, isExpected: false })
   })

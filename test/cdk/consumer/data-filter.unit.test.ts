@@ -14,7 +14,7 @@ const schema = z.object({
   'a.b': z.string(),
 })
 const paid = defineEvent('Paid', { version: 2, aggregateType: 'Order', schema })
-const { stack, outbox } = setUpConsumerStack({ events: [paid] })
+const { stack, outbox } = setUpConsumerStack({ definition: { events: [paid] } })
 
 /** Adds a consumer, and returns its warnings and notes. */
 function findings(data: object, events: readonly object[] = [paid], isOlderForm = false): string[] {

@@ -5,6 +5,7 @@ import {
   type ConsumerStackSetup,
   handlerFunction,
   setUpConsumerStack,
+  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
@@ -42,29 +43,32 @@ describe.each(QUEUES)('%s', (id) => {
 const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
   consumerResource('AWS::SQS::Queue', id, props).Properties
 
+const olderQueue = (props?: Parameters<typeof setUpOlderConsumerStack>[0]) =>
+  resource(setUpOlderConsumerStack(props).template(), 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
+
 const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
 
 describe('the queue', () => {
-  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default', () => {
-    expect(queue()).toMatchObject({
+  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default in the older form', () => {
+    expect(olderQueue()).toMatchObject({
       RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 5 },
     })
-    expect(queue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
-    expect(queue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
+    expect(olderQueue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
+    expect(olderQueue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
   })
 
   it("cannot be another queue's dead-letter queue, which would bypass its policy", () => {
     expect(queue()).toMatchObject({ RedriveAllowPolicy: { redrivePermission: 'denyAll' } })
   })
 
-  it('has a default visibility timeout of six handler timeouts plus the batching window', () => {
+  it('has a default visibility timeout of six handler timeouts plus the batching window, in the older form', () => {
     const handler = (seconds: number) => (stack: Parameters<typeof handlerFunction>[0]) => ({
       handler: handlerFunction(stack, 'Timed', { timeout: Duration.seconds(seconds) }),
     })
-    expect(queue()).toMatchObject({ VisibilityTimeout: 18 })
-    expect(queue(handler(20))).toMatchObject({ VisibilityTimeout: 120 })
-    expect(queue({ maxBatchingWindow: Duration.seconds(5) })).toMatchObject({ VisibilityTimeout: 23 })
-    expect(queue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
+    expect(olderQueue()).toMatchObject({ VisibilityTimeout: 18 })
+    expect(olderQueue(handler(20))).toMatchObject({ VisibilityTimeout: 120 })
+    expect(olderQueue({ maxBatchingWindow: Duration.seconds(5) })).toMatchObject({ VisibilityTimeout: 23 })
+    expect(olderQueue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
   })
 
   it('uses `retention`, while the dead-letter queue keeps 14 days', () => {
@@ -155,18 +159,18 @@ describe('a FIFO queue', () => {
 })
 
 describe('reading a dead letter never moves it', () => {
-  it.each([{ maxReceiveCount: 1000 }, { fifo: true }])(
-    'with %j, no queue of failed messages has a redrive policy',
-    (props) => {
-      const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
-      const failureQueues = Object.entries(queues).filter(([id]) =>
-        /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
-      )
-      expect(failureQueues).toHaveLength(4)
-      // A message keeps its receive count from the first queue, so the first read could reach any limit here.
-      expect(failureQueues.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
-    },
-  )
+  it.each([
+    [{ maxReceiveCount: 1000 }, setUpOlderConsumerStack],
+    [{ fifo: true }, setUpConsumerStack],
+  ])('with %j, no queue of failed messages has a redrive policy', (props, setUp) => {
+    const queues = setUp(props).template().findResources('AWS::SQS::Queue')
+    const failureQueues = Object.entries(queues).filter(([id]) =>
+      /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
+    )
+    expect(failureQueues).toHaveLength(4)
+    // A message keeps its receive count from the first queue, so the first read could reach any limit here.
+    expect(failureQueues.filter(([, { Properties }]) => 'RedrivePolicy' in Properties)).toEqual([])
+  })
 })
 
 it('SQS can move undelivered events, because an empty queue names their queue as its dead-letter queue', () => {
@@ -216,13 +220,13 @@ describe("changing the handler's timeout after addConsumer", () => {
     ['visibilityTimeout', Duration.seconds(100), 100],
     ['retention', Duration.minutes(10), 360],
   ])('warns when the given %s no longer fits', (prop, value, visibility) => {
-    const setup = setUpConsumerStack({ [prop]: value })
+    const setup = setUpOlderConsumerStack({ [prop]: value })
     override(setup.consumer.handler, 'Timeout', 60)
     expect(deployedSettings(setup)).toMatchObject({ visibility, warnings: oneWarningWith(`\`${prop}\``) })
   })
 
   it('warns when the new timeout is only known at deployment', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     const { valueAsNumber } = new CfnParameter(setup.stack, 'Seconds', { type: 'Number' })
     override(setup.consumer.handler, 'Timeout', valueAsNumber)
     expect(deployedSettings(setup)).toMatchObject({
@@ -232,8 +236,12 @@ describe("changing the handler's timeout after addConsumer", () => {
   })
 })
 
+/** The form makes no difference to the mapping, and the older one is quicker to synthesise. */
 function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
-  return setUpConsumerStack((stack) => ({ handler: handlerFunction(stack, 'Handler', handler), ...props }))
+  return setUpOlderConsumerStack((stack) => ({
+    handler: handlerFunction(stack, 'Handler', handler),
+    ...props,
+  }))
 }
 
 describe('a handler with reserved concurrency', () => {
