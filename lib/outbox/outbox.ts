@@ -2,7 +2,7 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, documentClient } from '../aws/clients.js'
 import type { WriterEnvironment } from '../environment.js'
 import type { ContextSigner } from '../event/context.js'
-import type { OutboxEvent } from '../event/define-event.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { type CurrentRequest, readRequestContext } from '../event/request-context.js'
 import { invocationTraceHeader, wellFormedTraceHeader } from '../event/trace.js'
 import { type Clock, systemClock } from '../util/clock.js'
@@ -27,7 +27,14 @@ import { fillTransaction, transactionForEnqueue } from './running-transactions.j
 import { checkedTransactOptions, type TransactOptions } from './transact-options.js'
 import { EventBatch, type EventPut, Transaction } from './transaction.js'
 
-/** Writes your data and its events in one DynamoDB transaction. */
+/**
+ * Writes your data and its events in one DynamoDB transaction.
+ *
+ * @example
+ * ```ts
+ * const outbox = Outbox.fromEnvironment()
+ * ```
+ */
 export class Outbox {
   /** A function until a lazy outbox has read its environment. */
   #settings: WriterEnvironment | (() => WriterEnvironment)
@@ -92,6 +99,13 @@ export class Outbox {
    * @throws OutboxError IDEMPOTENCY_KEY_REUSED if an earlier call had the same key, but other input
    * @throws OutboxError INVALID_RESULT before anything is sent, if there is a key and the result cannot be stored
    * @throws the AWS SDK's error otherwise
+   * @example
+   * ```ts
+   * await outbox.transact((tx) => {
+   *   tx.put({ Item: { pk: 'ORDER#o-1', sk: 'PAYMENT', total: 20 } })
+   *   tx.publish(orderPaid.create({ aggregateId: 'o-1', data: { total: 20 } }))
+   * })
+   * ```
    */
   transact<Result>(
     work: (tx: Transaction) => Promise<Result> | Result,

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { expected } from '../event/check-input.js'
-import type { OutboxEvent } from '../event/define-event.js'
 import { detailText } from '../event/detail.js'
+import type { OutboxEvent } from '../event/event-types.js'
 import { findingsOf } from '../event/validated-event.js'
 import { REPLAY_MARK } from '../store/layout.js'
 
@@ -47,12 +47,15 @@ export interface EventBridgeEvent {
 }
 
 /**
- * Builds the input that EventBridge passes to a function, for unit tests of consumers:
- *
- *     await handler(eventBridgeEvent(orderPaid.create({ aggregateId: 'o-1', data })))
+ * Builds the input that EventBridge passes to a function, for unit tests of consumers.
  *
  * Each call gives the envelope a new `id`, as a real delivery does.
  * https://docs.aws.amazon.com/eventbridge/latest/ref/overiew-event-structure.html
+ *
+ * @example
+ * ```ts
+ * await handler(eventBridgeEvent(orderPaid.create({ aggregateId: 'o-1', data: { total: 20 } })))
+ * ```
  */
 export function eventBridgeEvent(event: OutboxEvent, as: DeliveredAs = {}): EventBridgeEvent {
   if (typeof event?.dataText !== 'string')

@@ -43,11 +43,12 @@ import {
   consumerSettings,
   finalConsumerSettings,
   type GivenConsumerProps,
+  olderFormInput,
   validateConsumer,
 } from './consumer-settings.js'
 import { customBusConsumerWarnings } from './custom-bus-warnings.js'
 import { reportDataFilter } from './data-filter.js'
-import { type Translation, translateDefinition } from './definition.js'
+import { definitionInput } from './definition.js'
 import type { DefinedOutboxConsumerProps } from './definition-props.js'
 import { claimHandler, consumerEnvironment, handlerWarnings, keepHandledTypes } from './handler.js'
 import { holdWarnings } from './hold.js'
@@ -77,6 +78,15 @@ import { type ConsumerSubscriber, consumerSubscriber, validateSubscriberFilters 
  * queues, the bucket and the inbox's own table are kept when the stack is deleted.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
+ * @example
+ * ```ts
+ * new OutboxConsumer(this, 'Shipping', shipping, {
+ *   eventBus: EventBus.fromEventBusName(this, 'Bus', 'orders'),
+ *   source: 'shop.orders',
+ *   handler: shippingFunction,
+ *   monitoring: { topic },
+ * })
+ * ```
  */
 export class OutboxConsumer extends ConsumerMetrics {
   /** The consumer's name in the inbox and in the handler's metrics. */
@@ -87,9 +97,9 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly deadLetterQueue: Queue
   /** With `retry`, keeps the dead letters that are older than a week. It is kept when the stack is deleted. */
   readonly deadLetterBucket?: IBucket
-  /** With `retry`, the settings and functions that its alarms watch. */
+  /** With `retry`, the settings and functions that its alarms watch. @internal */
   readonly retries?: ConsumerRetries
-  /** How long its events can wait before the alarm `consumer-stalled` fires. */
+  /** How long its events can wait before the alarm `consumer-stalled` fires. @internal */
   readonly pace: ConsumerPace
   /**
    * Events that EventBridge could not put into the queue, for 14 days. The reason is in the message attributes.
@@ -115,12 +125,15 @@ export class OutboxConsumer extends ConsumerMetrics {
    * With an outbox, `outbox.monitoring.monitorConsumer(consumer)` returns them.
    */
   readonly ownAlarms?: ConsumerAlarms
-  readonly #hasDefinition: boolean
   readonly #inbox: ConsumerSettings['inbox']
 
   /** Makes the consumer that `defineConsumer` declares, with retries, kept dead letters, alarms and its inbox. */
   constructor(scope: Construct, id: string, definition: ConsumerDefinition, props: DefinedOutboxConsumerProps)
-  /** The older form. It has retries and an inbox only if you set them, and no alarms until you call `monitorConsumer`. */
+  /**
+   * The older form. It has retries and an inbox only if you set them, and no alarms until you call `monitorConsumer`.
+   *
+   * @deprecated Use `defineConsumer`, and pass the definition before the props.
+   */
   // It stays last, because `ConstructorParameters` gives the last signature.
   constructor(scope: Construct, id: string, props: OutboxConsumerProps)
   constructor(
@@ -130,12 +143,12 @@ export class OutboxConsumer extends ConsumerMetrics {
     second?: DefinedOutboxConsumerProps,
   ) {
     super(scope, id)
-    const { definition, props }: Translation =
+    const { props, traits, monitoredBy } =
       isConsumerDefinition(first) || second !== undefined
-        ? translateDefinition(this, first, second)
-        : { props: first }
+        ? definitionInput(this, first, second)
+        : olderFormInput(first)
     assertPropTypes(this, props, { ...CONSUMER_PROP_TYPES, backlogAlarmAfter: DURATION })
-    const settings = consumerSettings(id, { ...props, definition, encryptionKey: consumerKey(this, props) })
+    const settings = consumerSettings(id, { ...props, encryptionKey: consumerKey(this, props) }, traits)
     const { name, eventBus, customEventBus, handlerFunction, inbox, retry, sources } = settings
     const errors = validateConsumer(this, props, settings)
     if (errors.length > 0 || handlerFunction === undefined) throw invalidConfiguration(this, errors)
@@ -150,14 +163,13 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (lateErrors.length > 0) throw invalidConfiguration(this, lateErrors)
 
     // Copied, because the props are read again at synth, and the app may have changed its objects by then.
-    const given = { ...props, definition, hold: props.hold && { ...props.hold }, retry }
-    const final = (): ConsumerSettings => finalConsumerSettings(this, given, handlerFunction)
+    const given = { ...props, hold: props.hold && { ...props.hold }, retry }
+    const final = (): ConsumerSettings => finalConsumerSettings(this, given, traits, handlerFunction)
     const { queue: ownQueue, rule: ownRule } = props
     const own = ownQueue && { queue: ownQueue, deadLetterQueue: deadLetterQueueOf(ownQueue) }
     const mapping = ownQueue && ownMapping(ownQueue, props.handler)
     const queues = consumerQueues(this, settings, final, own)
     this.consumerName = name
-    this.#hasDefinition = definition !== undefined
     this.#inbox = inbox
     this.handler = props.handler
     this.pace = consumerPace(paced)
@@ -215,8 +227,8 @@ export class OutboxConsumer extends ConsumerMetrics {
     if (ownQueue !== undefined)
       this.node.addValidation({ validate: () => validateFinalOwnQueue(ownQueue, this.handler, final()) })
     noteConsumer(this, { ...settings, outbox: props.outbox })
-    noteShapes(this, props, settings)
-    reportDataFilter(this, props, settings)
+    noteShapes(this, settings)
+    reportDataFilter(this, settings)
     warnAtSynth(this, () => [
       ...(ownQueue === undefined
         ? overrideWarnings(validateFinalQueue(this.queue, given, final()))
@@ -238,7 +250,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     acknowledgeFindings(this)
     addWarnings(this, importedKeyWarnings(settings.encryptionKey))
     this.node.addValidation({ validate: () => validateUniqueInboxName(this, this.#allConsumers()) })
-    if (second !== undefined) this.ownAlarms = monitorDefinedConsumer(this, second)
+    if (monitoredBy !== undefined) this.ownAlarms = monitorDefinedConsumer(this, monitoredBy)
   }
 
   /**
@@ -280,7 +292,7 @@ export class OutboxConsumer extends ConsumerMetrics {
   }
 
   /**
-   * Lets `outbox verify` check this consumer, for example in another app's nightly or hourly check. The role can then
+   * Lets `outbox verify` check this consumer, for example in another app's scheduled check. The role can then
    * read the consumer's dead letters and inbox, and its stack's events. `outbox.grantVerify` and the `verify` prop
    * already cover the consumers of their own app.
    *
@@ -322,9 +334,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     const { inboxTable: table, consumerName } = this
     if (table === undefined)
       throw invalidConfiguration(this, [
-        this.#hasDefinition
-          ? "Expected a definition with an `order` for `grantSkip`: with `effects: 'repeatable'`, a consumer never waits for a gap."
-          : 'Expected `inbox` for `grantSkip`: without one, a consumer never waits for a gap.',
+        'Expected a definition with an `order` for `grantSkip`: without an inbox, a consumer never waits for a gap. In the older form, set `inbox`.',
       ])
     return grantSkip(grantee, { table, consumerName })
   }

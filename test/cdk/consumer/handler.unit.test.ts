@@ -21,9 +21,13 @@ import {
 } from '../../../lib/consumer/setup/read-environment.js'
 import { parseSubscribed, subscribedText } from '../../../lib/subscribed-variable.js'
 import {
+  type ConsumerStackProps,
   type ConsumerStackSetup,
   handlerFunction,
+  ORDERED,
   setUpConsumerStack,
+  setUpOlderConsumerStack,
+  TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import {
@@ -39,8 +43,11 @@ import { consumerErrors } from '../synth-errors.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
 
-const handlerVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
+const handlerVariables = (props: ConsumerStackProps | ((stack: Stack) => ConsumerStackProps)) =>
   variables(setUpConsumerStack(props).template(), 'Handler')
+
+const olderVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
+  variables(setUpOlderConsumerStack(props).template(), 'Handler')
 
 const queueVariable = {
   OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: expect.stringContaining('OutboxShippingQueue'),
@@ -53,16 +60,16 @@ const sharedTable = (stack: Stack) => ({
 })
 
 describe("the handler's environment", () => {
-  it("has the consumer's name, and the queue that accepts partial responses", () => {
-    expect(handlerVariables()).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
-    expect(handlerVariables({ consumerName: 'ship' })).toEqual({
+  it("has the consumer's name, and the queue that accepts partial responses, in the older form", () => {
+    expect(olderVariables()).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
+    expect(olderVariables({ consumerName: 'ship' })).toEqual({
       ...queueVariable,
       OUTBOX_CONSUMER_NAME: 'ship',
     })
   })
 
-  it('describes the inbox table that the consumer creates', () => {
-    expect(handlerVariables({ inbox: true })).toEqual({
+  it('describes the inbox table that `inbox: true` creates', () => {
+    expect(olderVariables({ inbox: true })).toEqual({
       ...queueVariable,
       OUTBOX_CONSUMER_NAME: 'Shipping',
       OUTBOX_INBOX_TABLE_NAME: expect.stringContaining('OutboxShippingInbox'),
@@ -74,7 +81,7 @@ describe("the handler's environment", () => {
   })
 
   it('describes an inbox in an existing table, with default or given names', () => {
-    expect(handlerVariables((stack) => ({ inbox: sharedTable(stack) }))).toMatchObject({
+    expect(handlerVariables((stack) => ({ ...TRANSACTIONAL, inbox: sharedTable(stack) }))).toMatchObject({
       OUTBOX_INBOX_TABLE_NAME: 'orders',
       OUTBOX_INBOX_PARTITION_KEY: 'pk',
       OUTBOX_INBOX_SORT_KEY: 'sk',
@@ -82,7 +89,9 @@ describe("the handler's environment", () => {
       OUTBOX_INBOX_TTL_SECONDS: String(35 * 24 * 60 * 60),
     })
     const names = { keys: { partitionKey: 'id' }, ttlAttribute: 'until', ttl: Duration.days(60) }
-    expect(handlerVariables((stack) => ({ inbox: { ...sharedTable(stack), ...names } }))).toMatchObject({
+    expect(
+      handlerVariables((stack) => ({ ...TRANSACTIONAL, inbox: { ...sharedTable(stack), ...names } })),
+    ).toMatchObject({
       OUTBOX_INBOX_PARTITION_KEY: 'id',
       OUTBOX_INBOX_SORT_KEY: '',
       OUTBOX_INBOX_TTL_ATTRIBUTE: 'until',
@@ -92,7 +101,7 @@ describe("the handler's environment", () => {
 
   it('has the settings and queues for `hold`', () => {
     const hold = { deadline: Duration.minutes(5), retryAfter: Duration.seconds(20) }
-    expect(handlerVariables({ allEventsOf: 'Order', inbox: true, hold })).toMatchObject({
+    expect(handlerVariables({ ...ORDERED, hold })).toMatchObject({
       OUTBOX_INBOX_EFFECTS: 'transaction',
       OUTBOX_HOLD_DEADLINE_SECONDS: '300',
       OUTBOX_HOLD_RETRY_SECONDS: '20',
@@ -102,7 +111,9 @@ describe("the handler's environment", () => {
   })
 
   it('is set on the function when the handler is an alias', () => {
-    const { template } = setUpConsumerStack((stack) => ({ handler: handlerFunction(stack).addAlias('live') }))
+    const { template } = setUpOlderConsumerStack((stack) => ({
+      handler: handlerFunction(stack).addAlias('live'),
+    }))
     expect(variables(template(), 'Handler')).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
     const { FunctionName } = resource(
       template(),
@@ -122,11 +133,11 @@ describe("the handler's environment", () => {
   })
 })
 
-describe('the variable that says what is subscribed', () => {
+describe('the variable that says what is subscribed, in the older form', () => {
   const subscribed = ({ template }: ConsumerStackSetup) =>
     variables(template(), 'Handler')['OUTBOX_SUBSCRIBED']
   const withVariables = (environment: (stack: Stack) => Record<string, string>, props: UntypedProps = {}) =>
-    setUpConsumerStack((stack) => ({
+    setUpOlderConsumerStack((stack) => ({
       ...props,
       handler: handlerFunction(stack, 'Handler', { environment: environment(stack) }),
     }))
@@ -146,11 +157,11 @@ describe('the variable that says what is subscribed', () => {
   })
 
   it('needs five bytes for each of a hundred types', () => {
-    expect(subscribed(setUpConsumerStack({ events: hundred }))).toHaveLength(505)
+    expect(subscribed(setUpOlderConsumerStack({ events: hundred }))).toHaveLength(505)
   })
 
   it('has the types that the app adds to the rule', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     setup.consumer.rule.addEventPattern({ detailType: ['OrderLost'] })
     expect(subscribed(setup)).toBe(subscribedText({ eventTypes: ['OrderPaid', 'OrderLost'] }))
   })
@@ -178,7 +189,7 @@ describe('the variable that says what is subscribed', () => {
       }),
     ],
   ])('is left out with %s', (_, props) => {
-    expect(subscribed(setUpConsumerStack(props))).toBeUndefined()
+    expect(subscribed(setUpOlderConsumerStack(props))).toBeUndefined()
   })
 
   it.each<[string, (stack: Stack) => string]>([
@@ -197,22 +208,21 @@ describe('the variable that says what is subscribed', () => {
   })
 
   it('gives way to a variable that an override adds later', () => {
-    const setup = setUpConsumerStack()
+    const setup = setUpOlderConsumerStack()
     override(setup.consumer.handler, 'Environment.Variables.OWN', 'x'.repeat(3_800))
     expect(subscribed(setup)).toBeUndefined()
   })
 })
 
 describe('a handler that cannot run `createConsumer`', () => {
-  const warningsFor = (runtime: string | undefined, props: UntypedProps): string[] => {
-    const { stack, consumer } = setUpConsumerStack(props)
+  const warningsFor = (runtime: string | undefined, { stack, consumer }: ConsumerStackSetup): string[] => {
     override(consumer.handler, 'Runtime', runtime)
     if (runtime === undefined) override(consumer.handler, 'PackageType', 'Image')
     return warningsOf(stack).filter((text) => text.includes('handlerRuntime'))
   }
 
   it('gets a warning that says which parts of `retry` still work', () => {
-    const { stack } = setUpConsumerStack((scope) => ({
+    const { stack } = setUpOlderConsumerStack((scope) => ({
       retry: true,
       handler: handlerFunction(scope, 'Handler', {
         runtime: Runtime.PYTHON_3_13,
@@ -229,16 +239,16 @@ describe('a handler that cannot run `createConsumer`', () => {
   })
 
   it.each([
-    ['java21', { inbox: true }, /runs java21.*Duplicates are not skipped.*handlerRuntime]/],
-    ['dotnet8', { allEventsOf: 'Order', inbox: true, hold: {} }, /not put in order.*handlerRuntime]/],
-    ['provided.al2023', { inbox: true }, /custom runtime.* If it does not.*handlerRuntimeUnknown]/],
-    [undefined, { inbox: true }, /container image.* If it does not.*handlerRuntimeUnknown]/],
+    ['java21', TRANSACTIONAL, /runs java21.*Duplicates are not skipped.*handlerRuntime]/],
+    ['dotnet8', ORDERED, /not put in order.*handlerRuntime]/],
+    ['provided.al2023', TRANSACTIONAL, /custom runtime.* If it does not.*handlerRuntimeUnknown]/],
+    [undefined, TRANSACTIONAL, /container image.* If it does not.*handlerRuntimeUnknown]/],
   ])('is warned about with the runtime %s', (runtime, props, text) => {
-    expect(warningsFor(runtime, props)).toEqual([expect.stringMatching(text)])
+    expect(warningsFor(runtime, setUpConsumerStack(props))).toEqual([expect.stringMatching(text)])
   })
 
   it('is fine without `retry`, `inbox` and `hold`', () => {
-    expect(warningsFor('ruby3.4', {})).toEqual([])
+    expect(warningsFor('ruby3.4', setUpOlderConsumerStack())).toEqual([])
   })
 })
 
@@ -259,10 +269,10 @@ it.each([
 })
 
 describe('createConsumer', () => {
-  const environment = handlerVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
+  const environment = olderVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
 
   it("reads the consumer's name and inbox from the handler's environment", () => {
-    expect(consumerName({ events: [] }, environment)).toBe('Shipping')
+    expect(consumerName({}, environment)).toBe('Shipping')
     expect(inboxTable({ effects: 'transaction' }, environment)).toEqual({
       tableName: environment['OUTBOX_INBOX_TABLE_NAME'],
       keys: { partitionKey: 'pk' },
@@ -280,15 +290,12 @@ describe('createConsumer', () => {
 
   it('reads every variable that the construct sets', () => {
     const read = variablesRead((variables) => {
-      consumerName({ events: [] }, variables)
+      consumerName({}, variables)
       inboxTable({ effects: 'transaction' }, variables)
       holdSettings({ start: 'first' }, variables)
       parseSubscribed(variables)
-      reportsItemFailures({ events: [], reportBatchItemFailures: true }, variables, 'arn')
-      assertAsDeployed(
-        { events: [], inbox: { effects: 'transaction' }, allEventsOf: 'Order', hold: { start: 'first' } },
-        variables,
-      )
+      reportsItemFailures({ reportBatchItemFailures: true }, variables, 'arn')
+      assertAsDeployed({ inbox: { effects: 'transaction' }, hold: { start: 'first' } }, variables)
     }, environment)
     expect(read.toSorted()).toEqual(Object.keys(environment).toSorted())
   })
@@ -297,7 +304,9 @@ describe('createConsumer', () => {
 describe('validating the handler', () => {
   it('rejects an imported function', () => {
     const run = () =>
-      setUpConsumerStack((stack) => ({ handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship') }))
+      setUpConsumerStack((stack) => ({
+        handler: LambdaFunction.fromFunctionName(stack, 'Imported', 'ship'),
+      }))
     expect(messageOf(run)).toContain(`${HEAD}Expected \`handler\` to be a function of this app`)
   })
 

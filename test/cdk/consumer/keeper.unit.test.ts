@@ -7,7 +7,7 @@ import { ENVIRONMENT, parseKeeperEnvironment } from '../../../lib/environment.js
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
 
-const forever = setUpConsumerStack({ retry: true }).template()
+const forever = setUpConsumerStack().template()
 
 const bucketOf = (template: typeof forever) =>
   resource(template, 'AWS::S3::Bucket', 'OutboxShippingDeadLetterBucket')

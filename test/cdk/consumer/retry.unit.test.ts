@@ -3,7 +3,15 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-consumer.js'
-import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  type ConsumerStackProps,
+  handlerFunction,
+  ORDERED,
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  TRANSACTIONAL,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { simulator } from '../simulated-iam.js'
@@ -12,7 +20,7 @@ const DAY = 24 * 60 * 60
 const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
 describe('a consumer with retry', () => {
-  const template = setUpConsumerStack({ retry: true }).template()
+  const template = setUpConsumerStack().template()
 
   it("gives its handler the schedule and the queue's limits", () => {
     expect(variables(template, 'Handler')).toMatchObject({
@@ -31,7 +39,7 @@ describe('a consumer with retry', () => {
   })
 
   it('gives its handler the limits that an override set', () => {
-    const { consumer, template } = setUpConsumerStack({ retry: true })
+    const { consumer, template } = setUpConsumerStack()
     override(consumer.queue, 'RedrivePolicy.maxReceiveCount', 50)
     override(consumer.queue, 'MessageRetentionPeriod', 4 * DAY)
     expect(variables(template(), 'Handler')).toMatchObject({
@@ -68,7 +76,7 @@ describe('a function that never runs', () => {
   )
 
   it('gets only enough extra receives for `giveUpAfter`', () => {
-    const overridden = setUpConsumerStack({ retry: true })
+    const overridden = setUpConsumerStack()
     override(overridden.consumer.queue, 'VisibilityTimeout', 1800)
     expect(queueOf(overridden.template(), 'OutboxShippingQueue')).toEqual([1800, 219 + 48])
   })
@@ -85,15 +93,15 @@ describe('a function that never runs', () => {
     [900, 775],
     [1800, 370],
   ])('keeps the receives of 0.3.0, unless a message would expire first (%i s each)', (each, receives) => {
-    const { consumer, template } = setUpConsumerStack({ ...HELD, retry: true })
+    const { consumer, template } = setUpOlderConsumerStack({ ...HELD, retry: true })
     override(consumer.queue, 'VisibilityTimeout', each)
     expect(queueOf(template(), 'OutboxShippingQueue')).toEqual([each, receives])
   })
 })
 
 it('retry: false changes nothing', () => {
-  expect(setUpConsumerStack({ retry: false }).template().toJSON()).toEqual(
-    setUpConsumerStack().template().toJSON(),
+  expect(setUpOlderConsumerStack({ retry: false }).template().toJSON()).toEqual(
+    setUpOlderConsumerStack().template().toJSON(),
   )
 })
 
@@ -119,19 +127,21 @@ it.each([
   },
 )
 
-it.each([3, 30, 300, 900])('the defaults fit a handler with a timeout of %i s', (timeout) => {
-  const { stack } = setUpConsumerStack((stack) => ({
-    retry: true,
-    handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
-  }))
-  expect(warningsOf(stack)).toEqual([])
-})
+it.each([3, 30, 300, 900])(
+  'the defaults of `retry: true` fit a handler with a timeout of %i s',
+  (timeout) => {
+    const { stack } = setUpOlderConsumerStack((stack) => ({
+      retry: true,
+      handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
+    }))
+    expect(warningsOf(stack)).toEqual([])
+  },
+)
 
 describe('`retry` with `hold`', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
     const { stack, template } = setUpConsumerStack((stack) => ({
-      ...HELD,
-      retry: true,
+      ...ORDERED,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
     }))
     expect(variables(template(), 'Handler')['OUTBOX_HOLD_DEADLINE_SECONDS']).toBe(
@@ -148,7 +158,7 @@ describe('`retry` with `hold`', () => {
   })
 
   it('the longest timeout that fits still leaves the receives that an event has used under a short one', () => {
-    const { template } = setUpConsumerStack((stack) => ({
+    const { template } = setUpOlderConsumerStack((stack) => ({
       ...HELD,
       retry: true,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.minutes(13) }),
@@ -157,7 +167,7 @@ describe('`retry` with `hold`', () => {
   })
 
   it('accepts a retention that fits because only a few checks take longer than a crash', () => {
-    const { template } = setUpConsumerStack({
+    const { template } = setUpOlderConsumerStack({
       ...HELD,
       visibilityTimeout: Duration.seconds(144),
       retention: Duration.hours(29),
@@ -169,25 +179,13 @@ describe('`retry` with `hold`', () => {
   })
 
   it('synth warns about a deadline that ends before the retries do', () => {
-    const { stack } = setUpConsumerStack({ ...HELD, retry: true, hold: { deadline: Duration.hours(2) } })
+    const { stack } = setUpConsumerStack({ ...ORDERED, hold: { deadline: Duration.hours(2) } })
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
 
-it.each<[string, UntypedProps, string]>([
-  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
+it.each<[string, ConsumerStackProps, string]>([
   ['a number as a duration', { retry: { giveUpAfter: 60 } }, 'Expected `retry.giveUpAfter` to be a Duration'],
-  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
-  [
-    'a `giveUpAfter` above half the retention',
-    { retry: true, retention: Duration.days(1) },
-    'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
-  ],
-  [
-    'a base above the cap',
-    { retry: { backoffBase: Duration.hours(1) } },
-    'Expected `retry.backoffBase` to be 1 to 900 seconds',
-  ],
   [
     'a wait that SQS may refuse',
     { retry: { backoffCap: Duration.hours(12) } },
@@ -197,21 +195,6 @@ it.each<[string, UntypedProps, string]>([
     'a value that only the deployment knows',
     { retry: { giveUpAfter: Duration.seconds(Token.asNumber({ Ref: 'Seconds' })) } },
     'Expected `retry.giveUpAfter` to be known at synth',
-  ],
-  [
-    'more tries than SQS counts',
-    { retry: { backoffCap: Duration.minutes(1) } },
-    "Expected `retry` to need at most 1000 tries, which is SQS's limit",
-  ],
-  [
-    'too many tries together with hold',
-    { ...HELD, retry: { backoffCap: Duration.seconds(200) }, hold: { retryAfter: Duration.seconds(1) } },
-    'Set a longer `retry.backoffCap` or `hold.retryAfter`',
-  ],
-  [
-    'crashes that would outlast the queue',
-    { retry: true, visibilityTimeout: Duration.hours(2) },
-    '219 tries of 7200 s each if the handler crashes',
   ],
   [
     'a `keepDeadLettersFor` that can end before the last try',
@@ -225,10 +208,43 @@ it.each<[string, UntypedProps, string]>([
   ],
   [
     'an `inbox.ttl` that can end while an event is retried',
-    { retry: true, inbox: { ttl: Duration.days(1) } },
+    { ...TRANSACTIONAL, inbox: { ttl: Duration.days(1) } },
     'Expected `inbox.ttl` to be at least',
   ],
 ])('synth refuses %s, with one error', (_, props, expected) => {
   const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
+  expect(errors).toEqual([expect.stringContaining(expected)])
+})
+
+it.each<[string, UntypedProps, string]>([
+  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
+  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
+  [
+    'a `giveUpAfter` above half the retention',
+    { retry: true, retention: Duration.days(1) },
+    'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
+  ],
+  [
+    'crashes that would outlast the queue',
+    { retry: true, visibilityTimeout: Duration.hours(2) },
+    '219 tries of 7200 s each if the handler crashes',
+  ],
+  [
+    'a base above the cap',
+    { retry: { backoffBase: Duration.hours(1) } },
+    'Expected `retry.backoffBase` to be 1 to 900 seconds',
+  ],
+  [
+    'more tries than SQS counts',
+    { retry: { backoffCap: Duration.minutes(1) } },
+    "Expected `retry` to need at most 1000 tries, which is SQS's limit",
+  ],
+  [
+    'too many tries together with hold',
+    { ...HELD, retry: { backoffCap: Duration.seconds(200) }, hold: { retryAfter: Duration.seconds(1) } },
+    'Set a longer `retry.backoffCap` or `hold.retryAfter`',
+  ],
+])('synth refuses %s in the older form, with one error', (_, props, expected) => {
+  const [, ...errors] = messageOf(() => setUpOlderConsumerStack(props)).split('\n- ')
   expect(errors).toEqual([expect.stringContaining(expected)])
 })

@@ -3,8 +3,11 @@ import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
-import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
-import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
+import {
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 
 const { hours } = Duration
@@ -15,7 +18,7 @@ it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
   [
     "a quarter of your own queue's retention",
     (stack) => {
-      const deadLetterQueue = { queue: new Queue(stack, 'Dead'), maxReceiveCount: 5 }
+      const deadLetterQueue = { queue: new Queue(stack, 'Dead'), maxReceiveCount: 1000 }
       const queue = new Queue(stack, 'Own', { retentionPeriod: hours(12), deadLetterQueue })
       const eventPattern = { source: ['orders'] }
       return { queue, rule: new Rule(stack, 'Rule', { eventPattern, targets: [new SqsQueue(queue)] }) }
@@ -26,8 +29,8 @@ it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
   expect(setUpConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
 })
 
-it('a definition takes `backlogAlarmAfter` too', () => {
-  const { consumer } = setUpDefinedConsumer(shipping, { backlogAlarmAfter: hours(48) })
+it('the older form takes `backlogAlarmAfter` too', () => {
+  const { consumer } = setUpOlderConsumerStack({ backlogAlarmAfter: hours(48) })
   expect(consumer.pace.backlogAlarmAfter.toHours()).toBe(48)
 })
 

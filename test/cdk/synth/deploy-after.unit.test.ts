@@ -21,7 +21,7 @@ const POLICY = 'SweepSchedule after SweepScheduleRoleDefaultPolicy'
 const ALARM = 'NoHeartbeat after SweepSchedule'
 
 it('a schedule starts once its first run can succeed and is counted, and the heartbeat alarm comes last', () => {
-  const { stack } = setUpConsumerStack({ retry: true })
+  const { stack } = setUpConsumerStack()
   expect(waits(stack)).toEqual([RULE, POLICY, 'KeeperSchedule after KeeperScheduleRoleDefaultPolicy', ALARM])
 })
 

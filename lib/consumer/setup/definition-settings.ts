@@ -1,0 +1,199 @@
+// Checks a definition's handlers and options, and turns them into the consumer's settings.
+
+import { ENVIRONMENT } from '../../environment.js'
+import { invalidOption } from '../../errors.js'
+import { isObject } from '../../util/guards.js'
+import { warnOnce } from '../../util/warn-once.js'
+import { deliveryOf, withDelivery } from '../message/delivery.js'
+import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
+import { assertDefinitionAsDeployed } from './as-deployed.js'
+import type { HoldSettings } from './consumer-options.js'
+import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
+import {
+  type ConsumerDefinition,
+  type ConsumerOrder,
+  OTHER_TYPES,
+  orderedAggregateType,
+} from './define-consumer.js'
+import type { ConsumerHandlerOptions } from './definition-handlers.js'
+import type { Environment } from './read-environment.js'
+
+type Handler = Subscription['handler']
+
+/** @throws OutboxError INVALID_CONFIGURATION naming the handler, the option or the variable */
+export function definitionSettings(
+  definition: ConsumerDefinition,
+  handlers: unknown,
+  given: ConsumerHandlerOptions | undefined,
+  environment: Environment,
+): ConsumerSettings {
+  const options = given ?? {}
+  assertHandlers(definition, handlers)
+  assertHandlerOptions(definition, options)
+  const { name, events, effects, order, takesOtherTypes } = definition
+  const { outbox, client, onUnknown, logErrorMessages = true } = options
+  const common = commonSettings(options, effects)
+  if (outbox === undefined) warnOfUnusedTransaction(definition, handlers)
+  assertDefinitionAsDeployed(definition, environment)
+  const handlerOf = (type: string): Handler => withOrderChecked(definition, handlers, type)
+  const getsAllEvents = orderedAggregateType(definition) !== undefined
+  // An ordered consumer expects types without a handler. It never records them, so a replay reaches a later handler.
+  const skipsUnknown = onUnknown === undefined ? getsAllEvents : onUnknown === 'ignore'
+  return {
+    ...common,
+    // The construct's `consumerName` wins, so that a deployed consumer can keep its inbox.
+    name: environment[ENVIRONMENT.consumerName] ?? name,
+    subscriptions: events.map((event) => on(event, handlerOf(event.type))),
+    // The type of `client` depends on `effects`, which the caller's types have checked.
+    inbox: effects === 'repeatable' ? undefined : ({ effects, outbox, client } as ConsumerSettings['inbox']),
+    hold: holdOf(order),
+    getsAllEvents,
+    onUnknown: takesOtherTypes ? handlerOf(OTHER_TYPES) : skipsUnknown ? 'leaveForReplay' : 'fail',
+    isOnUnknownChosen: onUnknown !== undefined,
+    onGuessedTransform: 'fail',
+    keepsPositions: order !== undefined,
+    writesToInboxTable: environment[ENVIRONMENT.inboxIsShared] !== undefined,
+    expectsRetries: true,
+    logErrorMessages,
+  }
+}
+
+function holdOf(order: ConsumerOrder | undefined): HoldSettings | undefined {
+  if (order === undefined || order === 'report') return undefined
+  if (isObject(order)) return { start: 'first', firstVersion: order.fromVersion }
+  return { start: order === 'fromFirst' ? 'first' : 'here' }
+}
+
+/** Makes sure that neither a missing `order` nor a missing version switches a handler's guard off in silence. */
+function withOrderChecked(
+  { name, order }: ConsumerDefinition,
+  handlers: Readonly<Record<string, Handler>>,
+  type: string,
+): Handler {
+  return (event, ...tx) => {
+    if (order !== undefined && event.aggregateVersion === undefined)
+      warnOnce(
+        'OUTBOX_UNORDERED_EVENT',
+        `The consumer \`${name}\` has an \`order\`, but its handler \`${type}\` got an event without \`aggregateVersion\`, ` +
+          'which cannot be ordered. Set `aggregateVersion` where you create the event',
+      )
+    return handlers[type]?.(order === undefined ? withoutOrder(event) : event, ...tx)
+  }
+}
+
+/** Not enumerable, so that the event can still be copied, compared and logged. */
+const ABSENT_ORDER: PropertyDescriptor = {
+  get(): never {
+    throw invalidOption(
+      'order',
+      "be in the consumer's definition, because its handler reads `event.order`: add `order: 'report'`",
+    )
+  },
+}
+
+function withoutOrder(event: ConsumedEvent): ConsumedEvent {
+  return withDelivery(Object.defineProperty({ ...event }, 'order', ABSENT_ORDER), deliveryOf(event))
+}
+
+function handledTypes({ events, takesOtherTypes }: ConsumerDefinition): string[] {
+  return [...events.map(({ type }) => type), ...(takesOtherTypes ? [OTHER_TYPES] : [])]
+}
+
+/** The compiler cannot check JavaScript, a computed type name, or the extra members of a variable. */
+function assertHandlers(
+  definition: ConsumerDefinition,
+  handlers: unknown,
+): asserts handlers is Readonly<Record<string, Handler>> {
+  const { name, effects } = definition
+  const types = handledTypes(definition)
+  const list = types.map((type) => `\`${type}\``).join(', ')
+  if (!isObject(handlers) || Array.isArray(handlers))
+    throw invalidOption('handlers', `be an object with a function for each of ${list}`)
+  const [extra] =
+    Object.entries(handlers).find(([key, value]) => typeof value === 'function' && !types.includes(key)) ?? []
+  if (extra !== undefined)
+    throw invalidOption(
+      `handlers.${extra}`,
+      `be absent, because the consumer \`${name}\` only receives ${list}: ` +
+        (extra === OTHER_TYPES
+          ? 'set `allEvents` or `allEventsOf` in its definition'
+          : "add the event to its definition's `events`"),
+    )
+  for (const type of types) {
+    const handler: unknown = Reflect.get(handlers, type)
+    if (typeof handler !== 'function' || handler === Reflect.get({}, type))
+      throw invalidOption(
+        `handlers.${type}`,
+        `be a function, because the consumer \`${name}\` receives those events: add it, or change the definition`,
+      )
+    if (handler.length > 1 && effects !== 'transaction')
+      throw invalidOption(
+        `handlers.${type}`,
+        "take `event` only: the transaction `tx` needs `effects: 'transaction'` in the definition",
+      )
+  }
+}
+
+const OPTIONS: Readonly<Record<keyof ConsumerHandlerOptions, true>> = {
+  outbox: true,
+  client: true,
+  onError: true,
+  logErrorMessages: true,
+  onReplay: true,
+  onUnknown: true,
+  tracing: true,
+  contextSigner: true,
+  concurrency: true,
+  reportBatchItemFailures: true,
+  clock: true,
+  random: true,
+  attempts: true,
+}
+
+/** Checks the options that only a consumer with a definition has. */
+function assertHandlerOptions(
+  { effects, takesOtherTypes }: ConsumerDefinition,
+  options: ConsumerHandlerOptions,
+): void {
+  if (!isObject(options)) throw invalidOption('options', 'be an object', options)
+  const unknown = Object.keys(options).find((key) => !Object.hasOwn(OPTIONS, key))
+  if (unknown !== undefined)
+    throw invalidOption(
+      unknown,
+      `be absent: beside a definition, the options are ${Object.keys(OPTIONS).join(', ')}`,
+    )
+  const { outbox, client, onUnknown, logErrorMessages = true } = options
+  if (outbox !== undefined && effects !== 'transaction')
+    throw invalidOption(
+      'outbox',
+      "be absent without `effects: 'transaction'`: only `tx` publishes through it",
+    )
+  if (outbox !== undefined && !(isObject(outbox) && 'transact' in outbox))
+    throw invalidOption('outbox', 'be an `Outbox`, such as `Outbox.fromEnvironment()`')
+  if (client !== undefined && effects === 'repeatable')
+    throw invalidOption('client', "be absent with `effects: 'repeatable'`, which has no inbox")
+  if (onUnknown !== undefined && onUnknown !== 'fail' && onUnknown !== 'ignore')
+    throw invalidOption(
+      'onUnknown',
+      "be 'fail' or 'ignore'. To handle other types, set `allEvents` or `allEventsOf` in the definition, and add the handler '*'",
+    )
+  if (onUnknown !== undefined && takesOtherTypes)
+    throw invalidOption('onUnknown', "be absent, because the handler '*' gets all other types")
+  if (typeof logErrorMessages !== 'boolean')
+    throw invalidOption('logErrorMessages', 'be true or false', logErrorMessages)
+}
+
+/** A wrapped handler may declare no parameters at all, so only a handler that takes just `event` proves anything. */
+function warnOfUnusedTransaction(
+  definition: ConsumerDefinition,
+  handlers: Readonly<Record<string, Handler>>,
+): void {
+  const { name, effects } = definition
+  const counts = new Set(handledTypes(definition).map((type) => handlers[type]?.length))
+  if (effects === 'transaction' && counts.has(1) && counts.size === 1)
+    warnOnce(
+      'OUTBOX_UNUSED_TRANSACTION',
+      `The consumer \`${name}\` has \`effects: 'transaction'\`, but none of its handlers takes \`tx\`. Only writes through ` +
+        "`tx` happen exactly once, so its effects can repeat. Write through `tx`, or use `effects: 'outside'`",
+    )
+}

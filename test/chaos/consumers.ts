@@ -1,0 +1,150 @@
+// The four consumers of a chaos run: how they are deployed, how the run steers their handler, and where their effects are.
+
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { DynamoDBDocumentClient, GetCommand, paginateScan } from '@aws-sdk/lib-dynamodb'
+import { type Duration, Stack } from 'aws-cdk-lib'
+import { AttributeType, BillingMode, Table } from 'aws-cdk-lib/aws-dynamodb'
+import type { ConsumerRetryProps, HoldProps, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { type Interceptor, jsonResponse, type LocalCloud } from 'serverless-outbox/local'
+import {
+  type Answer,
+  CONSUMER_VARIABLE,
+  CONSUMERS,
+  type ConsumerName,
+  DEFINITIONS,
+  DEPENDENCY_PREFIX,
+  EFFECTS_PREFIX,
+  type Effect,
+  OLDER_FORM_VARIABLE,
+  REMINDERS_VARIABLE,
+  TOTAL_KEY,
+  TOTAL_VARIABLE,
+  WITH_REMINDERS,
+} from './protocol.js'
+import { type Bundle, chaosFunction } from './stack.js'
+
+type Part =
+  'handler' | 'table' | 'keeper' | 'mapping' | 'queue' | 'deadLetterQueue' | 'undeliveredQueue' | 'bucket'
+
+export type ConsumerPaths = Record<Part | 'consumer', string>
+
+/** Construct paths of a consumer's resources. @param stack only if the consumer is not in the outbox's stack */
+export function pathsOf(name: string, id: string = name, stack?: string): ConsumerPaths {
+  const consumer = `${stack ?? 'Chaos/Outbox'}/${id}`
+  return {
+    consumer,
+    handler: `${stack ?? 'Chaos'}/${name}Handler`,
+    table: `${stack ?? 'Chaos'}/${name}Table`,
+    keeper: `${consumer}/Keeper`,
+    mapping: `${consumer}/Mapping`,
+    queue: `${consumer}/Queue`,
+    deadLetterQueue: `${consumer}/DeadLetterQueue`,
+    undeliveredQueue: `${consumer}/UndeliveredQueue`,
+    bucket: `${consumer}/DeadLetterBucket`,
+  }
+}
+
+/** What a deployment can change about a consumer. */
+export interface Shape {
+  /** The construct ID. @default - the consumer's first name */
+  readonly id?: string
+  /** @default - the consumer's first name */
+  readonly consumerName?: string
+  /** Starts the IDs of the function and the table. @default - the consumer's first name */
+  readonly prefix?: string
+  /** @default - only for the consumer `Fifo` */
+  readonly fifo?: boolean
+  /** `false` needs the older form. @default - the product's times */
+  readonly retry?: ConsumerRetryProps | false
+  /** Only for the consumer `Hold`. @default - the product's times */
+  readonly hold?: HoldProps
+  readonly timeout?: Duration
+  /** Only with a definition, and not for `Hold`. */
+  readonly takesReminders?: boolean
+  readonly keepsTotal?: boolean
+  /** Leaves only the function and its table. */
+  readonly isRemoved?: boolean
+}
+
+/**
+ * Adds a consumer, its function, and a table for its inbox and its effects. Two of the four consumers have a definition,
+ * and the next seed swaps the forms. Without a seed, all have a definition.
+ */
+export async function addChaosConsumer(
+  outbox: TransactionalOutbox,
+  bundle: Bundle,
+  name: ConsumerName,
+  { seed, scope, prefix = name, ...shape }: Shape & { readonly seed?: number; readonly scope?: Stack },
+): Promise<void> {
+  const { id = name, consumerName = name, fifo = name === 'Fifo', retry = {}, hold = {}, timeout } = shape
+  const stack = scope ?? Stack.of(outbox)
+  const table = new Table(stack, `${prefix}Table`, {
+    partitionKey: { name: 'pk', type: AttributeType.STRING },
+    billingMode: BillingMode.PAY_PER_REQUEST,
+    timeToLiveAttribute: 'expiresAt',
+  })
+  const code = await bundle('test/chaos/handlers/handler.ts')
+  const handler = chaosFunction(stack, `${prefix}Handler`, code, timeout)
+  handler.addEnvironment(CONSUMER_VARIABLE, name)
+  table.grant(handler, 'dynamodb:UpdateItem')
+  if (shape.takesReminders) handler.addEnvironment(REMINDERS_VARIABLE, 'true')
+  if (shape.keepsTotal) {
+    handler.addEnvironment(TOTAL_VARIABLE, 'true')
+    table.grant(handler, 'dynamodb:GetItem')
+  }
+  if (shape.isRemoved === true) return
+
+  const inbox = { table, keys: { partitionKey: 'pk' } }
+  const common = { handler, consumerName, inbox, scope }
+  if (retry !== false && (seed === undefined || (seed + CONSUMERS.indexOf(name)) % 2 === 0)) {
+    const definitions = shape.takesReminders ? WITH_REMINDERS : DEFINITIONS
+    if (name === 'Hold') outbox.addConsumer(DEFINITIONS.Hold, { ...common, id, retry, hold })
+    else outbox.addConsumer(definitions[name], { ...common, id, retry, fifo })
+    return
+  }
+  handler.addEnvironment(OLDER_FORM_VARIABLE, 'true')
+  const effects: 'outside' | 'transaction' = name === 'Outside' ? 'outside' : 'transaction'
+  const older = { ...common, allEventsOf: 'Account', retry, inbox: { ...inbox, effects } }
+  if (name === 'Hold') outbox.addConsumer(id, { ...older, inbox, hold })
+  else outbox.addConsumer(id, fifo ? { ...older, fifo } : older)
+}
+
+/**
+ * Plays the service that a handler calls for each try of an event.
+ * @param caller the logical ID of the handler's function
+ */
+export function answerHandler(caller: string, answer: (eventId: string) => Answer): Interceptor {
+  return async (call, next) => {
+    const key = (call.input['Key'] as { readonly pk?: { readonly S?: string } } | undefined)?.pk?.S
+    if (call.caller.name !== caller || call.operation !== 'GetItem' || !key?.startsWith(DEPENDENCY_PREFIX))
+      return next()
+    return jsonResponse({ Item: { answer: { S: answer(key.slice(DEPENDENCY_PREFIX.length)) } } })
+  }
+}
+
+/** For each aggregate, its effects in order. */
+export async function effectsOf(
+  cloud: LocalCloud,
+  name: ConsumerName,
+  paths: ConsumerPaths = pathsOf(name),
+): Promise<Effect[][]> {
+  const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
+  const TableName = cloud.physicalId(paths.table)
+  const lists: Effect[][] = []
+  try {
+    for await (const { Items = [] } of paginateScan({ client }, { TableName, ConsistentRead: true }))
+      for (const { pk, effects, ranAs } of Items)
+        if (String(pk).startsWith(EFFECTS_PREFIX))
+          lists.push(effects.map((eventId: string, at: number) => ({ eventId, consumerName: ranAs[at] })))
+    return lists
+  } finally {
+    client.destroy()
+  }
+}
+
+export async function totalOf(cloud: LocalCloud, name: ConsumerName): Promise<number> {
+  const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
+  const input = { TableName: cloud.physicalId(pathsOf(name).table), Key: TOTAL_KEY, ConsistentRead: true }
+  const { Item } = await client.send(new GetCommand(input)).finally(() => client.destroy())
+  return Item?.['n'] ?? 0
+}
