@@ -180,11 +180,13 @@ function explainResult(document: EraseDocument): string | undefined {
   return undefined
 }
 
+/** A list gets no names to paste, because splitting `Customer/Jane Doe` at its space can name someone else. */
 function suggestNames(document: EraseDocument): string {
-  const words = document.similar.map(aggregateWord)
-  const meant =
-    splitList(document).length > 0 ? `${words.join(' ')}, each as its own argument` : words.join(' or ')
-  return `Found no events of ${shellWord(formatName(document))}, so nothing was erased. Did you mean ${meant}?`
+  const advice =
+    splitList(document).length > 0
+      ? 'It looks like a list, and its parts have events. Did you mean each as its own argument?'
+      : `Did you mean ${document.similar.map(aggregateWord).join(' or ')}?`
+  return `Found no events of ${shellWord(formatName(document))}, so nothing was erased. ${advice}`
 }
 
 function formatName({ aggregateType, aggregateId }: EraseDocument): string {

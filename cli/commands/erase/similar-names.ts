@@ -10,8 +10,8 @@ import type { Context } from './erasure.js'
 const CONCURRENT_QUERIES = 10
 /** What a stored ID may end with, although the ID that someone read or pasted does not. */
 const LOST_ENDINGS: readonly string[] = [' ', '\u00a0', '\r', '\n']
-/** A space separates only before the next `Type/`, so that an ID keeps its spaces. */
-const SEPARATOR = / *[,;\t\r\n]\s*|\s+(?=[^\s,;/]+\/)/
+/** The second splits only before the next `Type/`, so that an ID keeps its spaces and commas. */
+const SEPARATORS: readonly RegExp[] = [/[\s,;]+/, /[\s,;]+(?=[^\s,;/]+\/)/]
 /** A longer type is the start of a list, and would cost two queries for each letter. */
 const MAX_CAMEL_CASE_LENGTH = 64
 
@@ -90,8 +90,10 @@ export class SimilarNames {
 /** The names in a list that was passed as one argument. Empty unless there are two, so `Customer/Jane Doe` is no list. */
 export function splitList({ aggregateType, aggregateId }: AggregateName): AggregateName[] {
   const text = `${aggregateType.replaceAll('/', '%2F')}/${aggregateId}`
-  const names = text.split(SEPARATOR).filter((part) => /^[^/#]+\/./s.test(part))
-  return names.length < 2 ? [] : names.map(aggregateArgument)
+  return SEPARATORS.flatMap((separator) => {
+    const names = text.split(separator).filter((part) => /^[^/#]+\/./s.test(part))
+    return names.length < 2 ? [] : names.map(aggregateArgument)
+  })
 }
 
 function readingsOf(given: AggregateName): AggregateName[] {

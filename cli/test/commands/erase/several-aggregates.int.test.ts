@@ -103,7 +103,7 @@ it('erases nothing if one name is malformed, looks mistyped, or has an undeliver
   for (const [name, code, why] of [
     ['refused-1', 2, /'refused-1' is invalid.*Expected <Type>\/<id>/],
     ['thing/refused-1', 1, /Did you mean Thing\/refused-1\?\n.*leave out thing\/refused-1/],
-    ['Thing/refused-1,Thing/none', 1, /Did you mean Thing\/refused-1, each as its own argument\?/],
+    ['Thing/refused-1,Thing/none', 1, /It looks like a list, and its parts have events/],
     ['Thing/refused-1', 1, /some events of Thing\/refused-1 are not delivered/],
   ] as const)
     expect(await erase(`Thing/refused-0 ${name} --yes`)).toEqual({

@@ -49,18 +49,14 @@ it.each([
   ['Customer/7\r\ncustomer/8', ['7', '8']],
   ['Customer/7,Jane\nCustomer/8,Joe', ['7', '8']],
   ['Customer/Jane Doe,Customer/8', ['8', 'Jane Doe']],
+  ['Customer/7 Jane\nCustomer/8 Joe', ['7', '8']],
+  ['Customer/Doe, Jane;Customer/8', ['8', 'Doe, Jane']],
   ['Customer/Jane Doe', []],
   ['Customer/7 Doe', []],
 ])('takes %j for a list of the customers %j', (text, ids) => {
   const names = new SimilarNames(aggregateArgument(text))
-  for (const id of ['7', '8', '9', 'Jane Doe']) names.note(customer(id))
+  for (const id of ['7', '8', '9', 'Doe, Jane', 'Jane Doe']) names.note(customer(id))
   expect(names.found).toEqual(ids.map(customer))
-})
-
-it("does not suggest someone who has only the first word of a listed name's ID", () => {
-  const names = new SimilarNames(aggregateArgument('Customer/Jane Doe;Customer/John Roe'))
-  for (const id of ['Jane', 'Jane Doe', 'John']) names.note(customer(id))
-  expect(names.found).toEqual([customer('Jane Doe')])
 })
 
 it('finds the rows of a long list with a few dozen queries for each name', async () => {
@@ -77,12 +73,12 @@ it('finds the rows of a long list with a few dozen queries for each name', async
   expect(table.commandCalls(QueryCommand).length).toBeLessThan(60 * list.length)
 })
 
-it('says how to pass the names of a list', () => {
+it('says how to pass a list, and suggests no names, because a part of an ID can name someone else', () => {
   const { source, outbox, clock } = setUpDeadLetters([])
   const aggregate = customer('7,Customer/8')
   const plan = { aggregate, found: [], gaps: [], copies: [], similar: [customer('7'), customer('8')] }
   const printer = createPrinter({ clients: source.clients, outbox, options: { dryRun: true }, clock })
-  expect(printer.dryRun([plan]).lines.at(-1)).toContain(
-    'Did you mean Customer/7 Customer/8, each as its own argument?',
+  expect(printer.dryRun([plan]).lines.at(-1)).toMatch(
+    /nothing was erased\. It looks like a list, [^/]+ each as its own argument\? [^/]+$/,
   )
 })
