@@ -109,7 +109,7 @@ function credentialsProblem(name: string, message: string): string | undefined {
     return `No credentials were found: sign in, for example with \`${login}\`, or use --profile`
   if (!isProvider) return undefined
   return message.includes('multi-factor')
-    ? 'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`'
+    ? 'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`. Then pass --region, and neither --profile nor AWS_PROFILE'
     : collapseSpaces(message)
 }
 
