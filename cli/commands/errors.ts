@@ -96,7 +96,9 @@ export function errorLine(error: unknown, where: Where): string {
 function credentialsProblem(name: string, message: string): string | undefined {
   // `--profile` sets this variable too.
   const profile = process.env['AWS_PROFILE']
-  const login = ['aws sso login', ...(profile ? ['--profile', shellWord(profile)] : [])].join(' ')
+  const ofProfile = (command: string): string =>
+    profile ? `${command} --profile ${shellWord(profile)}` : command
+  const login = ofProfile('aws sso login')
   const isProvider = name === 'CredentialsProviderError'
   // The SDK's message quotes the program's command line and output, which may contain secrets.
   if (isProvider && message.startsWith('Command failed'))
@@ -109,7 +111,7 @@ function credentialsProblem(name: string, message: string): string | undefined {
     return `No credentials were found: sign in, for example with \`${login}\`, or use --profile`
   if (!isProvider) return undefined
   return message.includes('multi-factor')
-    ? 'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`. Then pass --region, and neither --profile nor AWS_PROFILE'
+    ? `The role needs an MFA code, which this command cannot ask for: set the variables that \`${ofProfile('aws configure export-credentials --format env')}\` prints. Then pass --region, and neither --profile nor AWS_PROFILE`
     : collapseSpaces(message)
 }
 

@@ -132,7 +132,7 @@ it.each([
   ['locked', 'The credential_process failed: run that program yourself to see why'],
   [
     'mfa',
-    'The role needs an MFA code, which this command cannot ask for: put temporary keys into the environment, for example with `aws configure export-credentials`. Then pass --region, and neither --profile nor AWS_PROFILE',
+    'The role needs an MFA code, which this command cannot ask for: set the variables that `aws configure export-credentials --format env --profile mfa` prints. Then pass --region, and neither --profile nor AWS_PROFILE',
   ],
 ])("names the profile %s and why it fails, and does not use the machine's role", async (name, cause) => {
   const { callers } = await setUp()
