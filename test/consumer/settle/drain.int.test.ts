@@ -66,7 +66,7 @@ describe('held events', () => {
     const setup = await setUp()
     const { client, tableName: TableName } = setup.table
     const original = eventBridgeEvent(payment('o', 2))
-    const answer = { ...original, 'detail-type': 'OrderPacked' }
+    const answer = { ...original, 'detail-type': 'OrderPacked', detail: { ...original.detail, parcel: 'p' } }
     await setup.handler(sqsEvent([original]))
     const { Items = [] } = await client.send(new ScanCommand({ TableName }))
     const Item = { ...Items.find((item) => 'obHeldBody' in item), obHeldBody: JSON.stringify(answer) }

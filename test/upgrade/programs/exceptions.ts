@@ -189,6 +189,7 @@ export const EXCEPTIONS: readonly Exception[] = [
     edits: [
       ['consumer/message/message.copied-detail.unit', /('\*': vi\.fn\(\) \}\)\n).+/, "$1expect(await deliver(foreign).then(() => 'handled', ({ code }) => code)).toBe(foreign === copy ? 'handled' : 'UNKNOWN_EVENT')"],
       ['consumer/message/message.copied-detail.unit', "deliver({ ...original, 'detail-type': 'test' })", "deliver({ ...copy, 'detail-type': 'test' })"],
+      ['consumer/settle/drain.int', "'detail-type': 'OrderPacked' }", "'detail-type': 'OrderPacked', detail: { ...original.detail, parcel: 'p' } }"],
     ],
   },
 ]
