@@ -84,7 +84,7 @@ export class Nights {
     if (await this.#awaitScheduledCheck(when, CONSUMERS.length))
       system.checks.result.byAlarm += CONSUMERS.length
 
-    // The operator does what the alarm says.
+    // The operator covers the same range as the command in the check's log.
     const options: VerifyOptions = { since: '144h', meanwhile: () => traffic.writeNext() }
     await traffic.writeNext()
     await system.verify(when, lost, options)
