@@ -1,7 +1,7 @@
 // Names the alarms that a pause causes. An app can have all alarms, the essential ones or none, so this reads which exist.
 
-import { ENVIRONMENT } from '../../../lib/environment.js'
 import { groupBy } from '../../../lib/util/collections.js'
+import { monitoredName } from '../shared/aws/find-outbox.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Scope } from '../shared/deployment/deployment.js'
@@ -39,7 +39,7 @@ export async function readAlarmNames(
   const all = await alarms().catch(() => undefined)
   if (all === undefined) return null
   return [
-    ...(outbox ? all.ofOutbox(outbox.environment[ENVIRONMENT.name] ?? outbox.name) : []),
+    ...(outbox ? all.ofOutbox(monitoredName(outbox)) : []),
     ...(consumer ? all.ofConsumer(queueName(consumer.deadLetterQueueUrl)) : []),
   ].map(({ alarm }) => alarm)
 }

@@ -1,8 +1,8 @@
 // The essential alarms only say that events are late. This reads the metrics of the alarms that would say why.
 
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { OWNER_INDEX } from '../../../../lib/store/layout.js'
 import { METRIC } from '../../../../lib/telemetry/names.js'
+import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { functionMetric, type Metric, ownMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import type { DoctorContext } from '../context.js'
 
@@ -43,7 +43,7 @@ async function listCauses({ outbox, functions }: DoctorContext): Promise<Cause[]
   const ofRelay = (name: string): Metric[] =>
     relayName === undefined ? [] : [functionMetric(relayName, name, 'Sum')]
   const own = (...names: string[]): Metric[] =>
-    names.map((name) => ownMetric(outbox.environment[ENVIRONMENT.name] ?? outbox.name, name, 'Sum'))
+    names.map((name) => ownMetric(monitoredName(outbox), name, 'Sum'))
   const throttles = (dimensions: Metric['dimensions']): Metric[] =>
     ['ReadThrottleEvents', 'WriteThrottleEvents'].map((name) => ({
       namespace: 'AWS/DynamoDB',

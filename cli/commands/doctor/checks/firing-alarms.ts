@@ -1,7 +1,7 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { awsCommand, outboxCommand } from '../../printed-command.js'
+import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -13,7 +13,7 @@ export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, '
     // The check `consumers` says why they cannot be listed.
     const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
     const firing = (await alarms()).firing({
-      name: outbox?.environment[ENVIRONMENT.name] ?? outbox?.name,
+      name: outbox && monitoredName(outbox),
       stacks: [outbox?.stack, options.stack].flatMap((stack) => stack ?? []),
       queueNames: routes
         .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])

@@ -1,8 +1,8 @@
 // The outbox's metrics are log lines, and a log group's class or an account's policy can make CloudWatch ignore them.
 // Operators may read neither setting. So this compares Lambda's own count of sweeps with a metric that each sweep logs.
 
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { METRIC } from '../../../../lib/telemetry/names.js'
+import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { functionMetric, ownMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, unknown } from '../check.js'
@@ -24,7 +24,7 @@ export const missingMetrics: Check = {
   run: async ({ clients, outbox, clock, alarms }) => {
     const { sweeperFunctionName: sweeper } = outbox
     if (sweeper === undefined) return []
-    const name = outbox.environment[ENVIRONMENT.name] ?? outbox.name
+    const name = monitoredName(outbox)
     const now = clock.now()
     const span = { from: now - (LONGEST_INTERVAL + LONGEST_DELAY) * MINUTE, to: now }
     const { invocations, errors, ages, incomplete } = await readMetrics(clients, span, {

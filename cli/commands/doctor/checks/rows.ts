@@ -1,10 +1,10 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
-import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
 import { groupBy } from '../../../../lib/util/collections.js'
 import { inlineCommand } from '../../printed-command.js'
+import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
@@ -75,7 +75,7 @@ async function readAllowedWait(context: DoctorContext): Promise<number> {
   const { outbox } = context
   // The checks `alarms` and `sweeps` say why something cannot be read.
   const alarms = await context.alarms().catch(() => undefined)
-  const threshold = alarms?.pendingAgeThreshold(outbox.environment[ENVIRONMENT.name] ?? outbox.name)
+  const threshold = alarms?.pendingAgeThreshold(monitoredName(outbox))
   return Math.max(LATE, threshold ?? 2 * (await estimateSweepInterval(context).catch(() => 0)))
 }
 

@@ -349,3 +349,8 @@ export function requireResource(outbox: OutboxResources, part: keyof typeof FLAG
   const [name, flag] = FLAGS[part]
   throw new CliError(`Cannot find ${name}. Use ${flag} or --stack`)
 }
+
+/** The name that the outbox's metrics and alarms have. */
+export function monitoredName({ environment, name }: Pick<OutboxResources, 'environment' | 'name'>): string {
+  return environment[ENVIRONMENT.name] ?? name
+}
