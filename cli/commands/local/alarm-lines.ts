@@ -1,4 +1,4 @@
-import { setImmediate as giveWay, setTimeout as rest } from 'node:timers/promises'
+import { setTimeout as rest, setImmediate } from 'node:timers/promises'
 import type { Alarm } from '../../../local/cloud/cloudwatch/alarm.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import { MINUTE } from '../../../local/cloud/time/clock.js'
@@ -26,7 +26,7 @@ export async function printAlarms(
       if (isOn) firing.add(name)
       else if (firing.delete(name)) print(`alarm    ${name} has ended`)
       // The cloud answers no call while it evaluates an alarm.
-      await giveWay()
+      await setImmediate()
     }
     await Promise.allSettled([nextMinute, rest(REST, undefined, { signal })])
   }

@@ -60,7 +60,7 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     }
   }
 
-  it('names an unlisted source that nobody takes, if a consumer handles the type', async () => {
+  it('names an unlisted source that no consumer takes, if one handles the type', async () => {
     const unhandled = orderEvent('Counted', 'internal').create({ aggregateId: 'other', data: {} })
     await publish(change('shop', 'first'), unhandled)
     expect(await verify()).toMatchObject({ code: 0, complete: true, foreignConsumers: ['Tracking'] })

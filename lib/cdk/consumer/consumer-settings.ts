@@ -81,7 +81,7 @@ export interface GivenConsumerProps extends GivenQueueProps {
   readonly rule?: IRule
 }
 
-/** Both forms of a consumer become this at the entrance, and nothing below asks which form it was. */
+/** Both forms of a consumer become this at the entrance. */
 export interface ConsumerInput {
   readonly props: GivenConsumerProps & { readonly handler: IFunction }
   readonly traits: ConsumerTraits

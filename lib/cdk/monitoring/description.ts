@@ -59,7 +59,7 @@ export function describeAlarm(
         `\`aws logs tail ${group} --since ${plan.logSince ?? `${evaluatedHours(plan)}h`}\`. ${filter}`
       const start = (group: string): string =>
         command === null ? `Run ${tail(group)}` : `${run}Log: ${tail(group)}`
-      const group = logGroupOf(fn, alarm())
+      const group = logGroupNameOf(fn, alarm())
       const longest = start('x'.repeat(longestName(group, fn))) + lastStep.replaceAll(TOKEN, LONGEST_FUNCTION)
       if (text(longest).length <= MAX_CHARACTERS) return text(start(group) + lastStep)
       // The command to run first always stays.
@@ -104,7 +104,7 @@ export function rootStackOf(construct: IConstruct): Stack {
 }
 
 /** Reading `fn.logGroup` would add a custom resource to a function that has no log group of its own. */
-function logGroupOf(fn: LambdaFunction, alarm: CfnResource): string {
+function logGroupNameOf(fn: LambdaFunction, alarm: CfnResource): string {
   // The function already has this reference, so it adds no export.
   const chosen = finalProperty(fn, 'loggingConfig.logGroup')
   if (chosen !== undefined) return Token.asString(chosen)
