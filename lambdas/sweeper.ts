@@ -44,6 +44,7 @@ const sweeper = new Sweeper({
   index: new OwnerIndex(documents, environment),
   delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout, followers: 'overtake' }),
   destination,
+  quietGauges: environment.quietGauges,
   countsHeartbeats: isCustomBusArn(eventBusArn),
   deadLetterQueue: new DeadLetterQueue({
     client: new SQSClient(QUICK_CALLS),

@@ -58,6 +58,7 @@ export const ENVIRONMENT = {
   consumerQueueArn: 'OUTBOX_CONSUMER_QUEUE_ARN',
   consumerQueueUrl: 'OUTBOX_CONSUMER_QUEUE_URL',
   consumerExpectsNoRule: 'OUTBOX_CONSUMER_EXPECTS_NO_RULE',
+  quietGauges: 'OUTBOX_QUIET_GAUGES',
   keeperQueueName: 'OUTBOX_KEEPER_QUEUE_NAME',
   keeperBucketOwner: 'OUTBOX_KEEPER_BUCKET_OWNER',
   keeperKeepSeconds: 'OUTBOX_KEEPER_KEEP_SECONDS',
@@ -142,6 +143,8 @@ export interface SweeperEnvironment extends RelayEnvironment {
   /** Whether the outbox has the nightly check. */
   readonly hasVerifier: boolean
   readonly hasHourlyVerifier: boolean
+  /** The gauges that are only reported while they are above 0. @default - none */
+  readonly quietGauges?: readonly string[]
 }
 
 /** The redrive function's settings. */
@@ -198,6 +201,7 @@ export function parseSweeperEnvironment(environment: Environment): SweeperEnviro
     maxPublishRate: rate === '' ? undefined : integer(environment, ENVIRONMENT.maxPublishRate),
     hasVerifier: environment[ENVIRONMENT.hasVerifier] === 'true',
     hasHourlyVerifier: environment[ENVIRONMENT.hasVerifier] === 'hourly',
+    quietGauges: environment[ENVIRONMENT.quietGauges]?.split(','),
   }
 }
 
@@ -230,7 +234,7 @@ export function parseVerifierEnvironment(environment: Environment): VerifierEnvi
 }
 
 /** The settings of the function that moves a consumer's dead letters to S3. */
-interface KeeperEnvironment {
+export interface KeeperEnvironment {
   /** The name of the consumer's queue, which is the dimension of the keeper's metric. */
   readonly queueName: string
   readonly deadLetterQueueUrl: string
@@ -255,6 +259,14 @@ export function parseKeeperEnvironment(environment: Environment): KeeperEnvironm
     ruleArn: environment[ENVIRONMENT.keeperRuleArn],
     subscriberArn: environment[ENVIRONMENT.keeperSubscriberArn],
   }
+}
+
+/** What a stack's shared keeper has in place of a queue's name. */
+export const EVERY_QUEUE = '*'
+
+/** A function's variables have only 4 KB. So the schedule gives a shared keeper the variables of each consumer. */
+export interface SharedKeeperInput {
+  readonly consumers: readonly { readonly name: string; readonly variables: Environment }[]
 }
 
 /**

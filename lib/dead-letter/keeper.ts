@@ -26,6 +26,11 @@ const MOVE_AFTER: number = 7 * 24 * 60 * 60_000
  */
 export const MAX_LEFT_IN_QUEUE = 10_000
 
+/** How many more young letters a run can read past. Consumers that share a run share this too. */
+export interface Allowance {
+  left: number
+}
+
 /** The most messages that SQS accepts or returns in one call. */
 const BATCH = 10
 
@@ -63,13 +68,13 @@ export class Keeper {
   }
 
   /** @throws if any work is left undone, so that an alarm reports it. The next run continues. */
-  async run(context: InvocationContext): Promise<void> {
+  async run(context: InvocationContext, allowance: Allowance = { left: MAX_LEFT_IN_QUEUE }): Promise<void> {
     const { bucket, keepFor = Number.POSITIVE_INFINITY, clock, telemetry } = this.#options
     const hidden = new Set<ReceiptHandle>()
     const onward = await this.#onwardMove()
     try {
       // If SQS counts each look, a letter that stays would soon be gone.
-      await this.#move(hidden, onward === undefined ? MAX_LEFT_IN_QUEUE : 0, context)
+      await this.#move(hidden, onward === undefined ? allowance : { left: 0 }, context)
     } finally {
       // The user's limit and the dead-letter alarm must not depend on the queue.
       try {
@@ -105,12 +110,13 @@ export class Keeper {
   }
 
   /** @param hidden collects the letters that are received and not deleted. They are hidden, so that SQS shows the others. */
-  async #move(hidden: Set<ReceiptHandle>, maxLeft: number, context: InvocationContext): Promise<void> {
+  async #move(hidden: Set<ReceiptHandle>, allowance: Allowance, context: InvocationContext): Promise<void> {
     const { bucket, telemetry } = this.#options
     while (context.getRemainingTimeInMillis() > RESERVE) {
       const batch = await this.#receive(context)
       if (batch.length === 0) return
-      const staying = hidden.size < maxLeft ? this.#staying(batch) : []
+      const staying = allowance.left > 0 ? this.#staying(batch) : []
+      allowance.left -= staying.length
       for (const { receiptHandle } of batch) hidden.add(receiptHandle)
       const moving = batch.filter((received) => !staying.includes(received))
       if (moving.length === 0) continue

@@ -26,6 +26,7 @@ interface BacklogMetricsOptions {
   readonly clock: Clock
   readonly random: () => number
   readonly region: string
+  readonly quietGauges?: readonly string[]
 }
 
 /** The first part of a sweep: emits the backlog metrics that the alarms watch, and reports stray rows. */
@@ -70,7 +71,7 @@ export class BacklogMetrics {
 
   /** An incomplete count emits no 0, because that could be wrong and would silence an alarm. */
   #emit(backlog: Backlog): void {
-    const { clock, telemetry } = this.#options
+    const { clock, telemetry, quietGauges = [] } = this.#options
     const { lowerBounds } = backlog
     const isComplete = lowerBounds.length === 0
     const { longest } = measureWaits(backlog, clock.now())
@@ -82,7 +83,7 @@ export class BacklogMetrics {
       [METRIC.dead, backlog.dead],
       [METRIC.noticesWaiting, backlog.noticesWaiting],
     ] as const)
-      if (isComplete || value > 0) telemetry.level(metric, value)
+      if (value > 0 || (isComplete && !quietGauges.includes(metric))) telemetry.level(metric, value)
   }
 
   #reportStrays(entries: readonly IndexEntry[]): void {

@@ -170,6 +170,8 @@ export interface SweeperOptions {
   readonly destination: EventDestination
   /** Reports each accepted heartbeat as a metric, for a bus that has no rule to count them. @default false */
   readonly countsHeartbeats?: boolean
+  /** The gauges that are only reported while they are above 0. @default - none */
+  readonly quietGauges?: readonly string[]
   readonly deadLetterQueue: DeadLetterQueue
   readonly mapping: RelayMapping
   readonly telemetry: TelemetrySink
