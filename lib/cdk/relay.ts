@@ -192,6 +192,7 @@ interface RelayOptions extends DeliveryOptions {
 interface RelayResources extends DeliveryResources {
   readonly tableStreamArn: string
   readonly relayFailureQueue: IQueue
+  readonly isCompact?: boolean
 }
 
 export interface Relay {
@@ -241,7 +242,7 @@ function streamMapping(
   target: IFunction,
   relay: RelaySettings,
   strictOrder: boolean,
-  { tableStreamArn, relayFailureQueue }: RelayResources,
+  { tableStreamArn, relayFailureQueue, isCompact }: RelayResources,
 ): EventSourceMapping {
   return new EventSourceMapping(scope, 'RelayMapping', {
     target,
@@ -267,7 +268,8 @@ function streamMapping(
         return { destination: relayFailureQueue.queueArn }
       },
     },
-    metricsConfig: { metrics: [MetricType.EVENT_COUNT] },
+    // No alarm reads them. A deployed mapping needs the empty list to switch them off.
+    metricsConfig: { metrics: isCompact ? [] : [MetricType.EVENT_COUNT] },
   })
 }
 

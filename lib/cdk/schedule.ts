@@ -1,7 +1,7 @@
 import { Duration, Stack } from 'aws-cdk-lib'
 import { Grant, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
-import { Schedule, ScheduleExpression, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
+import { Schedule, ScheduleExpression, ScheduleTargetInput, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
 import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets'
 import type { Construct } from 'constructs'
 import { defaultPolicyOf } from './synth/cdk-internals.js'
@@ -23,13 +23,15 @@ type Timing =
 type ScheduleOptions = Timing & {
   readonly description: string
   readonly target: IFunction
+  /** The function's event. It is read at synth. */
+  readonly input?: object
 }
 
 /** Invokes a function regularly. A run that cannot start is skipped, because the next one does the same work. */
 export function functionSchedule(
   scope: Construct,
   id: string,
-  { description, target, ...timing }: ScheduleOptions,
+  { description, target, input, ...timing }: ScheduleOptions,
 ): Schedule {
   const role = schedulerRole(scope, `${id}Role`)
   Grant.addToPrincipal({
@@ -44,6 +46,7 @@ export function functionSchedule(
     target: new LambdaInvoke(target, {
       // Otherwise the target would grant permission to invoke all versions of the function.
       role: role.withoutPolicyUpdates(),
+      input: input && ScheduleTargetInput.fromObject(input),
       retryAttempts: 0,
       maxEventAge: SCHEDULED_EVENT_AGE,
     }),

@@ -54,6 +54,7 @@ import {
   CONSTRUCT,
   DAY,
   DURATION,
+  FLAG,
   FLAG_OR_CONSTRUCT,
   NO_MAXIMUM,
   type PropTypes,
@@ -198,8 +199,7 @@ export interface TransactionalOutboxProps extends NetworkProps {
   readonly redrive?: FunctionProps
   /**
    * Alarms for every problem that needs your attention, and an optional dashboard. `false` turns both off.
-   * A small team can start with `{ topic, alarms: 'essential' }`.
-   * @default - all alarms, which notify nobody, and no dashboard
+   * @default - all alarms, or the essential ones with `compact`, which notify nobody, and no dashboard
    */
   readonly monitoring?: false | MonitoringProps
   /**
@@ -208,6 +208,13 @@ export interface TransactionalOutboxProps extends NetworkProps {
    * @default false
    */
   readonly verify?: boolean | VerifyProps
+  /**
+   * Deploys the small layout, with the same guarantee: the essential alarms, no idle metric that no alarm reads, and
+   * consumers that share one keeper in each stack. Use it for a new app. You can turn it on or off in a deployed stack.
+   * docs/deploying.md#the-compact-layout says what it gives up.
+   * @default false
+   */
+  readonly compact?: boolean
 }
 
 export const OUTBOX_PROP_TYPES: PropTypes = {
@@ -220,6 +227,7 @@ export const OUTBOX_PROP_TYPES: PropTypes = {
   encryptionKey: CONSTRUCT,
   vpc: CONSTRUCT,
   archive: FLAG_OR_CONSTRUCT,
+  compact: FLAG,
   additionalSources: ARRAY,
   metricsByEventType: ARRAY,
   securityGroups: ARRAY,

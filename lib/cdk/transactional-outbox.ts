@@ -33,6 +33,7 @@ import { guardBus, guardCustomBus, validateGuardedSource } from './guards/bus-gu
 import { guardOutbox, guardTable } from './guards/guards.js'
 import { OutboxMetrics } from './monitoring/metrics.js'
 import { OutboxMonitoring } from './monitoring/outbox-monitoring.js'
+import { quietUnreadGauges } from './monitoring/quiet-gauges.js'
 import { addOutboxWarnings, validateOutbox } from './outbox-checks.js'
 import { createRedrive, redriveQueues } from './redrive.js'
 import { createRelay, relayFailureQueue } from './relay.js'
@@ -64,7 +65,7 @@ type NoDefinition = string | { readonly kind?: undefined }
  * @throws OutboxError INVALID_CONFIGURATION naming the property, the rule and the value
  * @example
  * ```ts
- * const outbox = new TransactionalOutbox(this, 'Outbox', { source: 'shop.orders', monitoring: { topic } })
+ * const outbox = new TransactionalOutbox(this, 'Outbox', { source: 'shop.orders', compact: true, monitoring: { topic } })
  * outbox.grantReadWrite(ordersFunction)
  * ```
  */
@@ -90,6 +91,8 @@ export class TransactionalOutbox extends OutboxMetrics {
   readonly migration?: BusMigration
   /** Whether each call carries at most one event per aggregate. */
   readonly strictOrder: boolean
+  /** Whether it has the small layout. @internal */
+  readonly isCompact?: boolean
   /** The archive that published events move to after `retention`. Without one, they expire. */
   readonly archiveBucket?: IBucket
   /** EventBridge's own archive of the events, if you set `eventArchive`. */
@@ -158,6 +161,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     this.source = settings.source
     this.sources = [settings.source, ...settings.additionalSources]
     this.strictOrder = settings.strictOrder
+    this.isCompact = props.compact
     this.keys = settings.keys
     this.encryptionKey = settings.encryptionKey
     this.network = settings.network
@@ -188,6 +192,7 @@ export class TransactionalOutbox extends OutboxMetrics {
     this.relayMapping = relay.relayMapping
     this.sweeperFunction = createSweeper(this, settings, this, this.#finalSettings)
     nameConsumerStacks(this, this.sweeperFunction)
+    if (this.isCompact) quietUnreadGauges(this, this.sweeperFunction)
     this.redriveFunction = createRedrive(this, settings, this)
     if (settings.verify !== undefined) this.nightlyCheck = createVerifier(this, settings.verify, settings)
 

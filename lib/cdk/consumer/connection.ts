@@ -15,13 +15,14 @@ import { variableIfItFits } from '../limits/variables.js'
 import { finalProperty } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import { grantBusKey } from './bus-key.js'
+import type { KeeperFunction } from './keeper-function.js'
 import { namesBus, targetOf } from './own-rule.js'
 import type { ConsumerSubscriber } from './subscriber.js'
 
 interface Connection {
   readonly queue: IQueue
   readonly handler: LambdaFunction
-  readonly keeper?: LambdaFunction
+  readonly keeper?: KeeperFunction
   readonly keeperKey?: IKey
   /** The user's own rule, if there is one. */
   readonly classic?: { readonly rule: IRule; readonly isOwn: boolean; readonly eventBus: IEventBus }
@@ -49,7 +50,7 @@ export function watchConnection({
       actions: ['events:DescribeRule', 'events:ListTargetsByRule'],
       isOn: () => fills(classic.rule, queue),
     })
-    if (isChecked !== undefined) grantBusKey(keeper, { ...classic, keeperKey, isChecked })
+    if (isChecked !== undefined) grantBusKey(keeper.keeperFunction, { ...classic, keeperKey, isChecked })
   }
   if (subscriber !== undefined)
     watch(keeper, subscriber, {
@@ -98,7 +99,7 @@ interface Watched {
 
 /** @returns a function that says at synth whether the keeper checks the route, or undefined if it never can */
 function watch(
-  keeper: LambdaFunction,
+  { keeperFunction: keeper, setVariable }: KeeperFunction,
   route: IConstruct,
   { arn, variable, actions, isOn }: Watched,
 ): (() => boolean) | undefined {
@@ -107,7 +108,7 @@ function watch(
   const isChecked = (): boolean => isOn() && !waitsFor(route, keeper)
   const arnOr = (otherwise: string | undefined): string =>
     Lazy.uncachedString({ produce: () => (isChecked() ? arn : otherwise) })
-  keeper.addEnvironment(variable, arnOr(undefined))
+  setVariable(variable, arnOr(undefined))
   // A statement cannot be taken back at synth, and must name something.
   const nothing = Stack.of(keeper).formatArn({ service: 'events', resource: 'rule', resourceName: 'none' })
   Grant.addToPrincipal({ grantee: keeper, actions, resourceArns: [arnOr(nothing)] })

@@ -28,6 +28,13 @@ export interface ConsumerCommonProps {
    */
   readonly handler: IFunction
   /**
+   * Gives the consumer the small layout, with the same guarantee. It shares its stack's one keeper, and has no placeholder
+   * queue. Unless you set `monitoring.alarms` to `'all'`, it has four alarms. You can turn it on or off in a deployed
+   * stack. docs/deploying.md#the-compact-layout says what it gives up.
+   * @default - the outbox's `compact`, or else false
+   */
+  readonly compact?: boolean
+  /**
    * Identifies the consumer in the inbox, and is passed to the handler. Use 1 to 64 characters of `A-Z a-z 0-9 _ . -`.
    * Consumers that share an inbox table need different names. If you rename a consumer, it forgets which events it has
    * handled.
@@ -328,6 +335,8 @@ export interface EventOrigin {
   readonly migration?: BusMigration
   /** Whether each call carries at most one event per aggregate. */
   readonly strictOrder?: boolean
+  /** The default of its consumers' `compact`. @internal */
+  readonly isCompact?: boolean
   /** EventBridge's `source` of every event whose definition names none. */
   readonly source: string
   /** All sources that the outbox publishes under. If not set, it has only `source`. */

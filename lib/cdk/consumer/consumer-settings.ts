@@ -15,6 +15,7 @@ import {
   ARRAY,
   CONSTRUCT,
   DURATION,
+  FLAG,
   type PropTypes,
   validateDuration,
   validationError,
@@ -79,6 +80,7 @@ export interface GivenConsumerProps extends GivenQueueProps {
   readonly retry?: boolean | ConsumerRetryProps
   readonly encryptionKey?: IKey
   readonly rule?: IRule
+  readonly compact?: boolean
 }
 
 /** Both forms of a consumer become this at the entrance. */
@@ -125,6 +127,7 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
   queue: CONSTRUCT,
   rule: CONSTRUCT,
   'inbox.table': CONSTRUCT,
+  compact: FLAG,
   events: ARRAY,
   sources: ARRAY,
   retention: DURATION,
@@ -148,6 +151,7 @@ export interface ConsumerSettings extends QueueSettings, OriginOptions, Selectio
   readonly name: string
   readonly handlerFunction?: LambdaFunction
   readonly startFrom: string
+  readonly compact: boolean
   readonly inbox?: InboxSettings
   readonly hold?: HoldSettings
   readonly retry?: ConsumerRetrySettings
@@ -182,6 +186,7 @@ export function consumerSettings(
     eventBus: props.eventBus ?? (props.outbox && classicBus(props.outbox)),
     customEventBus: props.customEventBus ?? props.outbox?.customEventBus,
     startFrom: props.startFrom ?? 'latest',
+    compact: props.compact ?? props.outbox?.isCompact ?? false,
     sources: chooseSources(props, traits),
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
     allEvents: props.allEvents === true,

@@ -129,7 +129,7 @@ const PROPS = [
   ...ORIGIN_PROPS,
   ...['handler', 'consumerName', 'inbox', 'retry', 'hold', 'fifo', 'filter', 'queue', 'rule', 'replays'],
   ...['startFrom', 'retention', 'visibilityTimeout', 'batchSize', 'maxBatchingWindow', 'maxConcurrency'],
-  ...['backlogAlarmAfter', 'encryptionKey', 'sources'],
+  ...['backlogAlarmAfter', 'encryptionKey', 'sources', 'compact'],
 ]
 
 const NESTED_PROPS: Readonly<Record<string, readonly string[]>> = {

@@ -8,7 +8,7 @@ import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
 import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
 import { functionOf, lostMetricsWarnings } from '../function.js'
-import { variableIfItFits } from '../limits/variables.js'
+import { variableIfItFits, variableWithin } from '../limits/variables.js'
 import { finalNumber, finalProperty, lazySecondsText, member } from '../synth/final-values.js'
 import { seconds, type Warning } from '../synth/validation.js'
 import type { InboxSettings } from './inbox.js'
@@ -132,6 +132,7 @@ interface HandlerOptions extends TriesOptions, Selection {
   readonly handlerFunction?: LambdaFunction
   readonly eventBus?: IEventBus
   readonly inbox?: InboxSettings
+  readonly compact: boolean
 }
 
 interface ConsumerResources extends IConstruct {
@@ -199,24 +200,26 @@ export function consumerEnvironment(
 
 /** Lets the function warn about a handler that no event can reach. */
 function subscribedVariable(settings: HandlerOptions, consumer: ConsumerResources): Record<string, string> {
-  const { handlerFunction, eventBus } = settings
+  const { handlerFunction, eventBus, handledTypes, compact } = settings
+  const name = ENVIRONMENT.subscribed
+  // `outbox verify` needs the handled types, and a shared keeper has no room for them.
+  const needed = compact ? subscribedText({ handledTypes }) : undefined
   // Anything may fill a queue that the app had before, and the user's own rule always comes with one.
-  if (handlerFunction === undefined || !consumer.queue.node.scopes.includes(consumer)) return {}
-  const text = (handledTypes?: Subscribed['handledTypes']): string | undefined => {
+  if (handlerFunction === undefined || !consumer.queue.node.scopes.includes(consumer))
+    return needed === undefined ? {} : { [name]: needed }
+  const text = (handled?: Subscribed['handledTypes']): string | undefined => {
     // The app can add types to the rule.
     const pattern: unknown =
       eventBus === undefined
         ? Stack.of(consumer).resolve(consumerPattern(settings))
         : finalProperty(consumer.rule, 'eventPattern')
-    return subscribedText({ ...subscribedBy(pattern), handledTypes })
+    return subscribedText({ ...subscribedBy(pattern), handledTypes: handled })
   }
   return {
-    [ENVIRONMENT.subscribed]: variableIfItFits(
-      handlerFunction,
-      ENVIRONMENT.subscribed,
-      () => text(settings.handledTypes),
-      text,
-    ),
+    [name]:
+      needed === undefined
+        ? variableIfItFits(handlerFunction, name, () => text(handledTypes), text)
+        : variableWithin(handlerFunction, name, () => [text(handledTypes) ?? needed, needed]),
   }
 }
 

@@ -1,7 +1,6 @@
-import { Duration, Stack } from 'aws-cdk-lib'
+import { type Duration, Stack } from 'aws-cdk-lib'
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
-import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { Bucket, type IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
@@ -9,16 +8,15 @@ import { PART } from '../../deployed-names.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { KEPT_PREFIX } from '../../store/layout.js'
 import { privateBucket } from '../bucket.js'
-import { grantLogsKey } from '../encryption-key.js'
-import { functionSettings, type NetworkProps, outboxFunction } from '../function.js'
-import { functionSchedule, KEEPER_INTERVAL } from '../schedule.js'
-import { acknowledgeInterfaces, acknowledgeObjects } from '../synth/cdk-nag.js'
+import type { NetworkProps } from '../function.js'
+import { acknowledgeObjects } from '../synth/cdk-nag.js'
+import { finalProperty } from '../synth/final-values.js'
 import type { EventOrigin } from './consumer-props.js'
-
-const KEEPER_TIMEOUT: Duration = Duration.minutes(5)
+import { createOwnKeeper, joinSharedKeeper, type KeeperFunction, type KeeperWork } from './keeper-function.js'
 
 interface KeeperOptions {
   readonly consumerName: string
+  readonly compact: boolean
   readonly queue: IQueue
   readonly deadLetterQueue: IQueue
   readonly keepDeadLettersFor?: Duration
@@ -26,44 +24,41 @@ interface KeeperOptions {
   readonly outbox?: EventOrigin & { readonly network?: NetworkProps }
 }
 
-interface Keeper {
+export interface Keeper extends KeeperFunction {
   readonly bucket: IBucket
-  readonly keeperFunction: LambdaFunction
+  /** Whether the function serves all the compact consumers of the stack. */
+  readonly isShared: boolean
 }
 
-/** Creates the bucket for a consumer's old dead letters, and the scheduled function that moves them there. */
-export function createKeeper(scope: Construct, options: KeeperOptions): Keeper {
-  const { consumerName, queue, deadLetterQueue, keepDeadLettersFor: expiration, encryptionKey } = options
-  const bucket = new Bucket(scope, PART.deadLetterBucket, {
+/** Creates the bucket for a consumer's old dead letters, and has a scheduled function move them there. */
+export function addKeeper(consumer: Construct, options: KeeperOptions): Keeper {
+  const { queue, deadLetterQueue, keepDeadLettersFor: expiration, encryptionKey, compact } = options
+  const bucket = new Bucket(consumer, PART.deadLetterBucket, {
     ...privateBucket(encryptionKey),
     // S3 counts from the move, so the keeper deletes a letter sooner. This rule holds even if the keeper is gone.
     lifecycleRules: expiration && [{ id: 'keep-dead-letters-for', prefix: KEPT_PREFIX, expiration }],
   })
-  const network = keeperNetwork(scope, options)
-  const keeperFunction = outboxFunction(scope, 'Keeper', {
-    description: `Moves the old dead letters of consumer ${consumerName} to S3`,
-    handler: 'keeper',
-    timeout: KEEPER_TIMEOUT,
-    settings: functionSettings({}),
-    common: { encryptionKey, network },
-    environment: {
+  const work: KeeperWork = {
+    consumerName: options.consumerName,
+    common: { encryptionKey, network: keeperNetwork(consumer, options) },
+    variables: {
       [ENVIRONMENT.keeperQueueName]: queue.queueName,
       [ENVIRONMENT.consumerDeadLetterQueueUrl]: deadLetterQueue.queueUrl,
       [ENVIRONMENT.consumerDeadLetterBucket]: bucket.bucketName,
       [ENVIRONMENT.keeperBucketOwner]: bucket.env.account,
       ...(expiration && { [ENVIRONMENT.keeperKeepSeconds]: String(expiration.toSeconds()) }),
     },
-  })
-  if (encryptionKey !== undefined) grantLogsKey(scope, encryptionKey)
+  }
+  // A redrive policy fails every run, so it would hold the shared keeper's alarm on.
+  const isShared = compact && finalProperty(deadLetterQueue, 'redrivePolicy') === undefined
+  const { keeperFunction, setVariable } = (isShared ? joinSharedKeeper : createOwnKeeper)(consumer, work)
   grantKeeper(keeperFunction, bucket, options)
-  acknowledgeObjects(scope, 'KeeperRole', bucket.arnForObjects(`${KEPT_PREFIX}*`))
-  if (network.vpc !== undefined) acknowledgeInterfaces(scope, 'KeeperRole')
-  functionSchedule(scope, 'KeeperSchedule', {
-    description: 'Moves old dead letters to S3',
-    interval: KEEPER_INTERVAL,
-    target: keeperFunction,
-  })
-  return { bucket, keeperFunction }
+  acknowledgeObjects(
+    keeperFunction.node.scope ?? consumer,
+    'KeeperRole',
+    bucket.arnForObjects(`${KEPT_PREFIX}*`),
+  )
+  return { bucket, keeperFunction, isShared, setVariable }
 }
 
 /** The outbox's VPC, if they are in the same stack. From another stack it could need exports, which would lock that stack. */

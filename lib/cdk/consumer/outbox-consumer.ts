@@ -3,7 +3,7 @@ import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { Rule } from 'aws-cdk-lib/aws-events'
 import type { Grant, IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
-import type { EventSourceMapping, IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import type { EventSourceMapping, IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Construct } from 'constructs'
@@ -53,7 +53,7 @@ import type { DefinedOutboxConsumerProps } from './definition-props.js'
 import { claimHandler, consumerEnvironment, handlerWarnings, keepHandledTypes } from './handler.js'
 import { holdWarnings } from './hold.js'
 import { grantInbox, grantSkip, inboxTable, validateUniqueInboxName } from './inbox.js'
-import { createKeeper } from './keeper.js'
+import { addKeeper, type Keeper } from './keeper.js'
 import { movingLettersWarnings } from './moving-letters.js'
 import {
   deadLetterQueueOf,
@@ -99,6 +99,8 @@ export class OutboxConsumer extends ConsumerMetrics {
   readonly deadLetterBucket?: IBucket
   /** With `retry`, the settings and functions that its alarms watch. @internal */
   readonly retries?: ConsumerRetries
+  /** Whether it has the small layout, and so fewer alarms. @internal */
+  readonly isCompact?: boolean
   /** How long its events can wait before the alarm `consumer-stalled` fires. @internal */
   readonly pace: ConsumerPace
   /**
@@ -176,21 +178,30 @@ export class OutboxConsumer extends ConsumerMetrics {
     this.queue = queues.queue
     this.deadLetterQueue = queues.deadLetterQueue
     this.undeliveredQueue = queues.undeliveredQueue
-    let keeper: LambdaFunction | undefined
+    this.isCompact = settings.compact
+    let keeper: Keeper | undefined
     if (retry !== undefined) {
       const { giveUpAfter, backoffCap, keepDeadLettersFor } = retry
-      const { encryptionKey, visibilityTimeout } = settings
-      const { bucket, keeperFunction } = createKeeper(this, {
+      const { encryptionKey, visibilityTimeout, compact } = settings
+      keeper = addKeeper(this, {
         ...queues,
         consumerName: name,
+        compact,
         keepDeadLettersFor,
         encryptionKey,
         outbox: props.outbox,
       })
+      const { bucket, keeperFunction, isShared: sharesKeeper } = keeper
       own?.deadLetterQueue.encryptionMasterKey?.grantDecrypt(keeperFunction)
-      keeper = keeperFunction
       this.deadLetterBucket = bucket
-      this.retries = { giveUpAfter, backoffCap, visibilityTimeout, handler: handlerFunction, keeperFunction }
+      this.retries = {
+        giveUpAfter,
+        backoffCap,
+        visibilityTimeout,
+        handler: handlerFunction,
+        keeperFunction,
+        sharesKeeper,
+      }
     }
     this.subscriber =
       customEventBus && consumerSubscriber(this, settings, { bus: customEventBus, eventPattern, queues })
@@ -221,7 +232,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     if ((settings.hold ?? retry) !== undefined) grantSendOnly(handlerFunction, this.deadLetterQueue)
     const variables = consumerEnvironment(settings, this, final, mapping !== undefined)
     for (const [variable, value] of Object.entries(variables)) handlerFunction.addEnvironment(variable, value)
-    if (keeper !== undefined) keepHandledTypes(keeper, settings, variables)
+    if (keeper?.isShared === false) keepHandledTypes(keeper.keeperFunction, settings, variables)
     this.mapping = mapping ?? consumerMapping(this, settings, this)
     if (mapping === undefined) fitReservedConcurrency(this.mapping, handlerFunction)
     if (ownQueue !== undefined)

@@ -193,6 +193,7 @@ export interface ConsumerQueues {
 }
 
 interface QueuesOptions extends QueueSettings, TriesOptions {
+  readonly compact: boolean
   readonly handlerFunction?: LambdaFunction
   readonly encryptionKey?: IKey
   readonly eventBus?: IEventBus
@@ -206,12 +207,13 @@ export function consumerQueues(
   final: () => TriesOptions,
   own?: Pick<ConsumerQueues, 'queue' | 'deadLetterQueue'>,
 ): ConsumerQueues {
-  const { fifo, retention, retry, encryptionKey, handlerFunction } = settings
+  const { fifo, retention, retry, encryptionKey, handlerFunction, compact } = settings
+  const isMovable = !fifo && !compact
   const common = { removalPolicy: RemovalPolicy.RETAIN }
   const encrypted = encryptedQueue(encryptionKey)
   const { undeliveredQueue, undeliveredFifoQueue } = undeliveredQueues(scope, settings)
   if (own !== undefined) {
-    if (!fifo) makeMovable(scope, undeliveredQueue)
+    if (isMovable) makeMovable(scope, undeliveredQueue)
     return { ...own, undeliveredQueue, undeliveredFifoQueue }
   }
   // A FIFO queue needs a FIFO dead-letter queue.
@@ -224,7 +226,7 @@ export function consumerQueues(
       Math.min(seconds(QUEUE_RETENTION), seconds(retry?.keepDeadLettersFor ?? QUEUE_RETENTION)),
     ),
   })
-  if (!fifo) makeMovable(scope, undeliveredQueue)
+  if (isMovable) makeMovable(scope, undeliveredQueue)
   const maxReceiveCount = lazyNumber(() => {
     const visibilityTimeout = finalDuration(queue, 'visibilityTimeout')
     // Without the timeout, it is not known what would fit. And without the library, the count is what ends the tries.

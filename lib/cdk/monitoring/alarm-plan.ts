@@ -1,5 +1,6 @@
 import type { ComparisonOperator, IMetric, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
+import type { Construct } from 'constructs'
 
 /** How an `outbox` command reaches what an alarm is about. */
 export interface CommandTarget {
@@ -25,7 +26,7 @@ export interface AlarmPlan {
   /** How far back to read that log. @default - the time that the alarm evaluates, in whole hours */
   readonly logSince?: string
   /** The `outcome` of the log lines that name the events. Only our own consumer writes them. */
-  readonly outcome?: 'failed' | 'stuck'
+  readonly outcomes?: readonly ('failed' | 'stuck')[]
   /** The metric to watch, with its period already set. */
   readonly metric: IMetric
   /** @default - greater than the threshold */
@@ -44,4 +45,8 @@ export interface AlarmPlan {
   readonly missing?: TreatMissingData
   /** Leaves the alarm out of a full stack, as this kind of loss. It is for the alarms that an upgrade once added unasked. */
   readonly givesWay?: 'newDeadLetters' | 'stalled'
+  /** Keeps such an alarm in a full stack. Other stacks still name it without an export, so that this can change. */
+  readonly mustStay?: boolean
+  /** The construct that holds and names an alarm which several consumers share. */
+  readonly sharedIn?: Construct
 }

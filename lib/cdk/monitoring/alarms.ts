@@ -45,7 +45,10 @@ export type ConsumerAlarmName = 'consumerDeadLetters' | 'consumerUndelivered'
 
 /** The alarms of a consumer, by name. */
 export type ConsumerAlarms = Readonly<Record<ConsumerAlarmName, Alarm>> & {
-  /** The consumer makes no progress, is far behind, or has a stuck aggregate. A full stack leaves it out. */
+  /**
+   * The consumer makes no progress, is far behind, or has a stuck aggregate. A full stack leaves it out. With `compact`,
+   * it always stays, and also fires if the handler keeps failing or crashing.
+   */
   readonly consumerStalled: Alarm
   /** A dead letter has just arrived, whether or not older ones are waiting. A full stack leaves it out. */
   readonly consumerNewDeadLetters: Alarm
@@ -53,7 +56,7 @@ export type ConsumerAlarms = Readonly<Record<ConsumerAlarmName, Alarm>> & {
   readonly consumerFailing?: Alarm
   /** The handler keeps crashing. Only with `retry`. */
   readonly consumerCrashing?: Alarm
-  /** Old dead letters are not being moved to the bucket. Only with `retry`. */
+  /** Old dead letters are not being moved to the bucket. Only with `retry`. A stack's compact consumers share it. */
   readonly keeperFailing?: Alarm
   /** Events are waiting on the bus. Only on a custom event bus. */
   readonly subscriberBacklog?: Alarm
@@ -255,9 +258,10 @@ export function busDeadLettersAlarm(queue: IQueue): AlarmPlan {
   }
 }
 
-/** The alarms that every consumer has. */
+/** The alarms that every consumer has. @param isCompact whether it has no others for a failing or crashing handler */
 export function consumerAlarms(
   consumer: MonitoredConsumer,
+  isCompact: boolean,
 ): Readonly<Record<ConsumerAlarmName | 'consumerNewDeadLetters' | 'consumerStalled', AlarmPlan>> {
   const { consumerName } = consumer
   const listDead = `${LIST_DEAD} --consumer ${consumerName}`
@@ -276,12 +280,16 @@ export function consumerAlarms(
       lastStep: (target) => adviseRecover(consumer, target),
       metric: undelivered(consumer),
     },
-    consumerStalled: stalledAlarm(consumer),
+    consumerStalled: {
+      ...stalledAlarm(consumer, isCompact ? consumer.retries : undefined),
+      mustStay: isCompact,
+    },
     consumerNewDeadLetters: {
       meaning: `The consumer ${consumerName} has new dead letters.`,
       command: listDead,
       metric: newDeadLetters(consumer),
       givesWay: 'newDeadLetters',
+      mustStay: isCompact,
     },
   }
 }

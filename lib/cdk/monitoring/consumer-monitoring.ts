@@ -1,13 +1,12 @@
 // A consumer has at most one set of alarms. A consumer with a definition gets it by default.
 
-import { Names } from 'aws-cdk-lib'
 import { Construct, type IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { assertPropTypes, CONSTRUCT, invalidConfiguration, warnAtSynth } from '../synth/validation.js'
-import { AlarmGroup, listLeftOutAlarms } from './alarm-group.js'
+import { AlarmGroup, listLeftOutAlarms, NOT_COMPACT } from './alarm-group.js'
 import { type ConsumerAlarms, consumerAlarms, subscriberAlarms } from './alarms.js'
 import type { AlarmOwner } from './description.js'
-import { notify, prepareTopic } from './make-alarms.js'
+import { notify, ownerName, prepareTopic } from './make-alarms.js'
 import { OutboxMetrics } from './metrics.js'
 import {
   type ConsumerMonitoringProps,
@@ -16,9 +15,6 @@ import {
 } from './monitoring-props.js'
 import { retryAlarms } from './retry-alarms.js'
 import { noteDefinition, reportSilentAlarms } from './silent-alarms.js'
-
-/** An alarm's name has at most 255 characters. This leaves room for the suffix that follows the owner's name. */
-const OWNER_MAX_CHARACTERS = 200
 
 interface AlarmsOfConsumer {
   /** The construct that holds them. */
@@ -50,17 +46,19 @@ function createAlarms(
 ): Omit<AlarmsOfConsumer, 'watcher'> {
   const { consumerName, subscriber, retries, handler } = consumer
   const owner: AlarmOwner = {
-    name: Names.uniqueResourceName(consumer, { maxLength: OWNER_MAX_CHARACTERS, separator: '-' }),
+    name: ownerName(consumer),
     outbox: () => alarmsOf.get(consumer)?.outbox,
     handler,
   }
   const scope = new Construct(consumer, 'Alarms')
+  const isCompact = consumer.isCompact === true && monitoring.alarms !== 'all'
   const plans = {
-    ...consumerAlarms(consumer),
+    ...consumerAlarms(consumer, isCompact),
     ...(retries && retryAlarms(consumer, retries)),
     ...(subscriber && subscriberAlarms(consumerName, subscriber)),
   }
-  return { scope, group: new AlarmGroup<ConsumerAlarms>(scope, owner, plans, listLeftOutAlarms(monitoring)) }
+  const leftOut = isCompact ? NOT_COMPACT : listLeftOutAlarms(monitoring)
+  return { scope, group: new AlarmGroup<ConsumerAlarms>(scope, owner, plans, leftOut) }
 }
 
 interface MonitoringOutbox extends OutboxMetrics {

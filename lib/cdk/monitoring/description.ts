@@ -41,12 +41,10 @@ export function describeAlarm(
   anchor: string,
   plan: AlarmPlan,
 ): string {
-  const { meaning, command = 'doctor', logOf = owner.handler, outcome } = plan
+  const { meaning, command = 'doctor', logOf = owner.handler, outcomes = [] } = plan
   const fn = logOf && functionOf(logOf)
-  const filter =
-    outcome === undefined
-      ? ''
-      : `To see the events, add \`--filter-pattern '{ $.outcome = "${outcome}" }'\`. `
+  const pattern = outcomes.map((outcome) => `$.outcome = "${outcome}"`).join(' || ')
+  const filter = pattern && `To see the events, add \`--filter-pattern '{ ${pattern} }'\`. `
   return Lazy.uncachedString({
     produce: () => {
       const target = findTarget(owner.outbox(), alarm())

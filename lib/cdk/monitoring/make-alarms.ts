@@ -1,4 +1,4 @@
-import type { CfnResource } from 'aws-cdk-lib'
+import { type CfnResource, Names } from 'aws-cdk-lib'
 import { Alarm, ComparisonOperator, type IAlarmAction, TreatMissingData } from 'aws-cdk-lib/aws-cloudwatch'
 import type { ITopic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
@@ -9,6 +9,14 @@ import { type AlarmOwner, describeAlarm } from './description.js'
 import type { ConsumerMonitoringProps } from './monitoring-props.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
 import { allowAlarms } from './topic-policy.js'
+
+/** An alarm's name has at most 255 characters. This leaves room for the suffix that follows the owner's name. */
+const OWNER_MAX_CHARACTERS = 200
+
+/** The start of the names of a construct's alarms. */
+export function ownerName(construct: Construct): string {
+  return Names.uniqueResourceName(construct, { maxLength: OWNER_MAX_CHARACTERS, separator: '-' })
+}
 
 /** Creates the alarm `<owner>-<name>`, so that a notification shows at once which outbox or consumer it is about. */
 export function makeAlarm(scope: Construct, owner: AlarmOwner, name: string, plan: AlarmPlan): Alarm {
@@ -26,7 +34,7 @@ export function makeAlarm(scope: Construct, owner: AlarmOwner, name: string, pla
   // A scope's first alarm never gives way.
   const first = scope.node.children.find((child) => child instanceof Alarm)
   if (plan.givesWay !== undefined) {
-    giveWay(alarm, plan.givesWay, undefined, first)
+    if (plan.mustStay !== true) giveWay(alarm, plan.givesWay, undefined, first)
     referWithoutExport(alarm)
   }
   return alarm
@@ -44,16 +52,20 @@ export function prepareTopic(scope: Construct, topic: ITopic): void {
   keepTopicExport(topic)
 }
 
-/** The actions that `notify` has given an alarm, as the state and the topic's ARN. */
-const actionsOf = new WeakMap<Alarm, Set<string>>()
+/** https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html */
+const MAX_ACTIONS = 5
 
-/** Makes the alarm notify the topic, if there is one. An alarm never gets the same action twice. */
-export function notify(alarm: Alarm, { topic, notifyWhenOk }: ConsumerMonitoringProps): void {
+/** The topics that `notify` has given an alarm, and whether each also hears of its end. */
+const topicsOf = new WeakMap<Alarm, Map<string, boolean>>()
+
+/** Makes the alarm notify the topic, if there is one. An alarm never gets the same action twice, or more than it can have. */
+export function notify(alarm: Alarm, { topic, notifyWhenOk = false }: ConsumerMonitoringProps): void {
   if (topic === undefined) return
-  const actions = actionsOf.get(alarm) ?? new Set()
-  const [onAlarm, onOk] = [`ALARM ${topic.topicArn}`, `OK ${topic.topicArn}`]
+  const topics = topicsOf.get(alarm) ?? new Map<string, boolean>()
+  const hearsOk = topics.get(topic.topicArn)
+  if (hearsOk === undefined && topics.size === MAX_ACTIONS) return
   const action: IAlarmAction = { bind: () => ({ alarmActionArn: alarmTopicArn(alarm, topic) }) }
-  if (!actions.has(onAlarm)) alarm.addAlarmAction(action)
-  if (notifyWhenOk && !actions.has(onOk)) alarm.addOkAction(action)
-  actionsOf.set(alarm, new Set([...actions, onAlarm, ...(notifyWhenOk ? [onOk] : [])]))
+  if (hearsOk === undefined) alarm.addAlarmAction(action)
+  if (notifyWhenOk && !hearsOk) alarm.addOkAction(action)
+  topicsOf.set(alarm, topics.set(topic.topicArn, hearsOk || notifyWhenOk))
 }

@@ -32,7 +32,7 @@ export interface MonitoringProps {
    * Which alarms to create. `'essential'` keeps those that you need to hear of every late or endangered event, and
    * `outbox doctor` then finds the cause. `'all'` adds an alarm for each cause, and for further dead letters.
    * docs/alarms.md compares them. The outbox's choice also applies to its consumers, in every stack.
-   * @default 'all'
+   * @default - 'essential' with `compact`, or else 'all'
    */
   readonly alarms?: 'essential' | 'all'
   /**
@@ -122,6 +122,8 @@ export interface MonitoredOutbox extends OutboxMetrics {
   readonly sweepInterval: Duration
   /** Age at which the relay leaves an event to the sweeper. */
   readonly maxRecordAge: Duration
+  /** Whether it has the small layout. @internal */
+  readonly isCompact?: boolean
   /** The outbox's existing monitoring, if it has any. */
   readonly monitoring?: unknown
 }
@@ -138,6 +140,8 @@ export interface MonitoredConsumer extends ConsumerMetrics {
   readonly handler?: IFunction
   /** How long it can take while it is healthy. @default - a backlog may last a day */
   readonly pace?: ConsumerPace
+  /** Whether it has the small layout. @internal */
+  readonly isCompact?: boolean
 }
 
 /** What the alarms of a consumer with `retry` need to know. */
@@ -152,6 +156,8 @@ export interface ConsumerRetries {
   readonly handler: IFunction
   /** The scheduled function that moves old dead letters to the bucket. */
   readonly keeperFunction: IFunction
+  /** Whether that function serves all the compact consumers of the stack. @internal */
+  readonly sharesKeeper?: boolean
 }
 
 export const MONITORING_PROP_TYPES: PropTypes = {
@@ -164,7 +170,8 @@ export const MONITORING_PROP_TYPES: PropTypes = {
 
 /** What the user asked for, with every default filled in. */
 export interface MonitoringSettings {
-  readonly alarms: 'essential' | 'all'
+  /** If not set, a compact consumer has few alarms, and everything else has all. */
+  readonly alarms: 'essential' | 'all' | undefined
   readonly topic: ITopic | undefined
   readonly notifyWhenOk: boolean
   readonly dashboard: boolean
@@ -180,7 +187,7 @@ export function monitoringSettings({ outbox, ...props }: OutboxMonitoringProps):
   const pendingAge = defaultPendingAgeSeconds(seconds(outbox.sweepInterval))
   const iteratorAge = defaultIteratorAgeSeconds(seconds(outbox.maxRecordAge))
   return {
-    alarms: props.alarms ?? 'all',
+    alarms: props.alarms ?? (outbox.isCompact ? 'essential' : undefined),
     topic: props.topic,
     notifyWhenOk: props.notifyWhenOk ?? false,
     dashboard: props.dashboard ?? false,

@@ -73,7 +73,8 @@ export class OutboxMonitoring extends Construct {
       ...(nightlyCheck && verifyAlarms(outbox, nightlyCheck)),
       newDeadLetters: newDeadLettersAlarm(outbox),
     }
-    const group = new AlarmGroup<OutboxAlarms>(this, owner, plans, listLeftOutAlarms(props))
+    const leftOut = listLeftOutAlarms({ ...props, alarms: settings.alarms })
+    const group = new AlarmGroup<OutboxAlarms>(this, owner, plans, leftOut)
     this.alarms = group.alarms
     orderFirstHeartbeat(this, outbox, this.alarms.noHeartbeat)
     group.onEach((alarm) => notify(alarm, settings))

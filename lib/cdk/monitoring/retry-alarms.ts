@@ -12,28 +12,38 @@ const PERIOD: Duration = Duration.minutes(5)
 
 /** Retries cure most failures sooner than this, and nobody needs to hear of those. */
 const LONGEST_FAILING: number = 15 * MINUTE
-const CRASHES = 3
+export const CRASHES = 3
 const KEEPER_HOURS = 3
 
 type RetryAlarmName = 'consumerFailing' | 'consumerCrashing' | 'keeperFailing'
 
+/** How long an event may fail before someone should look. */
+export function failingAfter({ giveUpAfter }: ConsumerRetries): Duration {
+  return Duration.seconds(Math.min(LONGEST_FAILING, Math.ceil(seconds(giveUpAfter) / 4)))
+}
+
+/** The longest time between two crashes that one event causes. Seconds. */
+export function betweenCrashes({ visibilityTimeout, backoffCap }: ConsumerRetries): number {
+  return Math.max(seconds(visibilityTimeout), seconds(backoffCap))
+}
+
 /** These come in addition to the alarms that every consumer has. */
 export function retryAlarms(
   consumer: MonitoredConsumer,
-  { giveUpAfter, backoffCap, visibilityTimeout, handler, keeperFunction }: ConsumerRetries,
+  retries: ConsumerRetries,
 ): Readonly<Record<RetryAlarmName, AlarmPlan>> {
   const { consumerName } = consumer
-  const failing = Duration.seconds(Math.min(LONGEST_FAILING, Math.ceil(seconds(giveUpAfter) / 4)))
-  const betweenCrashes = Math.max(seconds(visibilityTimeout), seconds(backoffCap))
+  const { backoffCap, handler, keeperFunction, sharesKeeper } = retries
+  const failing = failingAfter(retries)
   const crashing = Duration.seconds(
-    Math.min(DAY, CRASHES * Math.ceil(betweenCrashes / seconds(PERIOD)) * seconds(PERIOD)),
+    Math.min(DAY, CRASHES * Math.ceil(betweenCrashes(retries) / seconds(PERIOD)) * seconds(PERIOD)),
   )
   const period = Duration.hours(1)
   return {
     // SQS's own age metric leaves out a message that has been received three times.
     consumerFailing: {
       meaning: `The consumer ${consumerName} has been retrying an event for more than ${failing.toHumanString()}, or has lost a write to a missing await.`,
-      outcome: 'failed',
+      outcomes: ['failed'],
       metric: queueMetric(consumer, CONSUMER_METRIC.retryAge, { period: PERIOD }),
       threshold: failing.toSeconds(),
       ...onceIn(backoffCap),
@@ -52,7 +62,10 @@ export function retryAlarms(
     },
     // Counting successes also catches a schedule that is disabled, and a function that is throttled.
     keeperFailing: {
-      meaning: `Old dead letters of the consumer ${consumerName} are not being moved to S3, so they can expire.`,
+      meaning: sharesKeeper
+        ? "Old dead letters of this stack's consumers are not being moved to S3, so they can expire. If the keeper fails for only some, its log names them."
+        : `Old dead letters of the consumer ${consumerName} are not being moved to S3, so they can expire.`,
+      sharedIn: sharesKeeper ? keeperFunction.node.scope : undefined,
       logOf: keeperFunction,
       metric: new MathExpression({
         label: 'Successful runs',

@@ -3,11 +3,12 @@
 import { Duration } from 'aws-cdk-lib'
 import { type IMetric, MathExpression, Stats } from 'aws-cdk-lib/aws-cloudwatch'
 import { CONSUMER_METRIC } from '../../telemetry/names.js'
-import { seconds } from '../synth/validation.js'
+import { MINUTE, seconds } from '../synth/validation.js'
 import type { AlarmPlan } from './alarm-plan.js'
 import { consumerPace } from './consumer-pace.js'
 import { handlerMetric, queueMetric } from './metrics.js'
-import type { MonitoredConsumer } from './monitoring-props.js'
+import type { ConsumerRetries, MonitoredConsumer } from './monitoring-props.js'
+import { betweenCrashes, CRASHES, failingAfter } from './retry-alarms.js'
 
 /**
  * Longer than the longest batching window and the longest invocation together, so a batch that was received in one
@@ -15,7 +16,11 @@ import type { MonitoredConsumer } from './monitoring-props.js'
  */
 const PERIOD: Duration = Duration.minutes(25)
 
-export function stalledAlarm(consumer: MonitoredConsumer): AlarmPlan {
+/** Time for a try to start late, and for its metric to arrive. Seconds. */
+const LATE_TRY: number = 10 * MINUTE
+
+/** @param retries with these, the alarm also reports what `consumer-failing` and `consumer-crashing` would */
+export function stalledAlarm(consumer: MonitoredConsumer, retries?: ConsumerRetries): AlarmPlan {
   const { consumerName, queue, pace = consumerPace({}) } = consumer
   const { backlogAlarmAfter, gapOverdueAfter, betweenReceives } = pace
   const signs = signsOfLife(consumer, gapOverdueAfter !== undefined)
@@ -27,10 +32,24 @@ export function stalledAlarm(consumer: MonitoredConsumer): AlarmPlan {
       ? []
       : [{ value: 3, text: 'has a stuck aggregate', holds: stuck(seconds(gapOverdueAfter)) }]),
     ...(hasKeeper ? [{ value: 4, text: 'is disconnected', holds: disconnected() }] : []),
+    ...(retries === undefined
+      ? []
+      : [
+          { value: 5, text: 'keeps crashing', holds: crashing(retries) },
+          {
+            value: 6,
+            text: 'keeps failing for an event',
+            holds: `FILL(failed, 0) > ${seconds(failingAfter(retries))}`,
+          },
+        ]),
   ]
+  const betweenSigns = Math.max(
+    seconds(betweenReceives),
+    retries ? seconds(retries.backoffCap) + LATE_TRY : 0,
+  )
   return {
     meaning: `The consumer ${consumerName} ${causes.map(({ value, text }) => `${text} (value ${value})`).join(' or ')}.`,
-    ...(gapOverdueAfter === undefined ? {} : { outcome: 'stuck' }),
+    outcomes: [...(retries ? (['failed'] as const) : []), ...(gapOverdueAfter ? (['stuck'] as const) : [])],
     metric: new MathExpression({
       label: 'Cause',
       // If several causes apply, the value is that of the first.
@@ -41,11 +60,12 @@ export function stalledAlarm(consumer: MonitoredConsumer): AlarmPlan {
         ...(hasKeeper && {
           cut: queueMetric(consumer, CONSUMER_METRIC.disconnected, { statistic: Stats.SUM }),
         }),
+        ...(retries && { errors: retries.handler.metricErrors({ statistic: Stats.SUM }) }),
       },
       period: PERIOD,
     }),
     // A message only shows its cause when it is received. The alarm stays on in between.
-    periods: Math.max(1, Math.ceil(seconds(betweenReceives) / seconds(PERIOD))),
+    periods: Math.max(1, Math.ceil(betweenSigns / seconds(PERIOD))),
     breaching: 1,
     givesWay: 'stalled',
   }
@@ -112,6 +132,13 @@ function stuck(overdue: number): string {
 function disconnected(): string {
   const runs = 'FILL(cut, 0)'
   return all(`${runs} > 0`, `${runs} + ${previous(runs)} > 1`)
+}
+
+/** The expression sees two periods. If one event's tries are too far apart for three crashes in them, fewer are enough. */
+function crashing(retries: ConsumerRetries): string {
+  const seen = Math.floor((2 * seconds(PERIOD)) / betweenCrashes(retries))
+  const errors = 'FILL(errors, 0)'
+  return `${errors} + ${previous(errors)} >= ${Math.max(1, Math.min(CRASHES, seen))}`
 }
 
 function all(...conditions: readonly string[]): string {

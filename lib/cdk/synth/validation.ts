@@ -135,6 +135,11 @@ export const CONSTRUCT: PropType = {
   accepts: (value) => typeof value === 'object',
 }
 
+export const FLAG: PropType = {
+  expected: '`true` or `false`',
+  accepts: (value) => typeof value === 'boolean',
+}
+
 export const FLAG_OR_CONSTRUCT: PropType = {
   expected: `\`true\` or ${CONSTRUCT.expected}`,
   accepts: (value) => typeof value === 'boolean' || CONSTRUCT.accepts(value),
