@@ -30,6 +30,20 @@ export interface OpenTelemetryOptions {
  * each event. A consumer runs each message in a span that links to it. Both use the globally registered SDK, and do
  * nothing without one.
  *
+ * Each try has one span of kind `CONSUMER`, named `process <queue>`. It covers validation, the inbox, the handler and
+ * the commit. Its attributes follow version 1.44 of the conventions, which are not stable yet:
+ * - `messaging.system`: `aws_sqs`, or `aws.eventbridge` without a queue
+ * - `messaging.operation.name` and `messaging.operation.type`: `process`
+ * - `messaging.destination.name`: the queue's name
+ * - `messaging.message.id`: SQS's ID, which a held event's copy lacks
+ * - `messaging.message.conversation_id`: the correlation ID
+ * - `outbox.event.id`, `outbox.event.type` and `outbox.aggregate.type`: from the event
+ * - `outbox.attempt`: how often SQS has delivered the message
+ * - `outbox.replay`: whether this is a replay
+ * - `outbox.outcome`: `handled`, `duplicate`, `ignored` (by `onUnknown` or `onReplay`), `held`, `not_started` (too
+ *   little time was left), `refused` (the message is invalid, or its type or version is unknown) or `failed`
+ * - `error.type`: the error's code or name, if the outcome is `refused` or `failed`
+ *
  * https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the invalid option

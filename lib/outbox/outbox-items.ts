@@ -56,6 +56,7 @@ const OUR_KEY =
  * attributes.
  *
  * It goes by the key's form, such as `OUTBOX#<type>#…` or `INBOX#<name>#<UUID>`. Don't give your own keys those forms.
+ * It misses the inbox record of another library's event whose ID is not a UUID.
  *
  * @example
  * ```ts

@@ -36,6 +36,9 @@ export interface Idempotency {
   /**
    * What the request asks for: the operation and its arguments, as the client sent them. The same key with other input
    * throws `IDEMPOTENCY_KEY_REUSED`. Inputs are compared as JSON, in any order of properties. Only a hash is stored.
+   * An instance counts as what its `toJSON` returns, or else as its public fields and its class's name. So if your
+   * bundler shortens names, pass `['pay', { ...dto }]`. A value that may hide some of its content, such as a `Map` or an
+   * instance with methods, throws INVALID_CONFIGURATION.
    */
   readonly input: unknown
   /**
