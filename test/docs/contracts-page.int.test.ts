@@ -22,6 +22,6 @@ it('the documented `outbox contracts` commands succeed, and a breaking change pr
   const after = await event('OrderPaid', 1, 'z.object({ total: z.object({}), note: z.string().optional() })')
   const { code, out, error } = await contracts(after, '--check')
   expect(code).toBe(1)
-  const shown = codeBlocks('docs/contracts.md').find(({ language }) => language === 'text')
+  const shown = codeBlocks('docs/schemas.md').find(({ language }) => language === 'text')
   expect(`${out}${error}`).toContain(shown?.code)
 })

@@ -1,9 +1,13 @@
-import type { Outbox, OutboxEvent } from 'serverless-outbox'
+import type { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
+import type { OutboxEvent, PutAction } from 'serverless-outbox'
 
-export declare const outbox: Outbox
-export declare const changed: {
-  readonly item: Record<string, unknown>
-  readonly pullEvents: () => OutboxEvent[]
-}
+export { idempotency, outbox, userId, webhook, work } from './idempotency.js'
+
+export declare const orderId: string
+export declare const requestKey: string
+export declare function loadAndPay(
+  orderId: string,
+): Promise<{ change: PutAction; pullEvents(): OutboxEvent[] }>
 export declare const event: OutboxEvent
 export declare const limiter: { readonly add: (task: () => unknown) => Promise<void> }
+export declare const documents: DynamoDBDocument
