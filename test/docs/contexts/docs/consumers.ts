@@ -13,6 +13,7 @@ export const invoiceIssued = defineEvent('InvoiceIssued', {
   aggregateType: 'Invoice',
   schema: z.object({}),
 })
+export declare const auditFunction: LambdaFunction
 export declare const shippingFunction: LambdaFunction
 export declare const shippingTable: TableV2
 export declare const outbox: TransactionalOutbox

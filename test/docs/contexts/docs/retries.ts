@@ -1,1 +1,1 @@
-export { mail, mailUrl } from './guide/04-failures.js'
+export { Duration, mail, mailFunction, outbox } from './guide/04-failures.js'

@@ -5,6 +5,8 @@ import { defineConsumer } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { orderPlaced } from './idempotency.js'
 
+export { createConsumer } from 'serverless-outbox'
+
 export const receipts = defineConsumer('Receipts', { events: [orderPlaced], effects: 'outside' })
 export const fulfilment = defineConsumer('Fulfilment', { events: [orderPlaced], effects: 'outside' })
 
@@ -12,8 +14,6 @@ export declare const handler: IFunction
 export declare const handlers: { 'Object Created'(): Promise<void> }
 export declare const bucket: IBucket
 export declare const cloud: LocalCloud
-export declare function printReceipt(orderId: string): Promise<void>
-export declare function mailReceipt(orderId: string): Promise<void>
 export declare const topic: ITopic
 export declare const stateMachineArn: string
 /** The project does not depend on the client of Step Functions. */
