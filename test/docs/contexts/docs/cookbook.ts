@@ -1,14 +1,12 @@
-import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
-import { defineEvent, type Transaction } from 'serverless-outbox'
+import { type ConsumerDefinition, defineEvent, type Transaction } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { z } from 'zod'
 
 export { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 export { EventBus, Rule } from 'aws-cdk-lib/aws-events'
 export { EventBus as EventBusTarget } from 'aws-cdk-lib/aws-events-targets'
-export { defineConsumer } from 'serverless-outbox'
-export { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
+export { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 export { topic } from './operations.js'
 
 const event = <Shape extends z.ZodObject>(type: string, schema: Shape) =>
@@ -24,4 +22,4 @@ export declare const tableArn: string
 export declare const tableStreamArn: string
 export declare const companyBusArn: string
 export declare const deadLetterQueue: Queue
-export declare const shippingFunction: LambdaFunction
+export declare const shipping: ConsumerDefinition

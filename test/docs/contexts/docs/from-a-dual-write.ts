@@ -1,6 +1,7 @@
+import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import type { Rule } from 'aws-cdk-lib/aws-events'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
-import type { APIGatewayProxyEvent } from 'aws-lambda'
+import type { Outbox, OutboxEvent } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
 export { Duration } from 'aws-cdk-lib'
@@ -12,6 +13,6 @@ export { ordering } from '../../../../examples/existing-service/src/consumers.js
 export declare const transactionalOutbox: TransactionalOutbox
 export declare const rule: Rule
 export declare const createOrder: LambdaFunction
-export declare const ordersTable: string
-export declare const userName: string
-export declare const request: APIGatewayProxyEvent
+export declare const outbox: Outbox
+export declare const event: OutboxEvent
+export declare const TransactItems: NonNullable<TransactWriteCommandInput['TransactItems']>
