@@ -205,6 +205,12 @@ export interface TransactionalOutboxProps extends NetworkProps {
   /**
    * Runs `outbox verify` each night, or each hour with `{ hourly: true }`, and raises an alarm if a consumer has missed
    * an event. See docs/nightly-check.md for the cost and the limits.
+   *
+   * Its two alarms go to the outbox's topic. With `monitoring: false`, you get them only from an `OutboxMonitoring` of
+   * your own. They read the metrics `EventsMissing`, `VerifyCompleted`, and `VerifyExpected` or `VerifyExpectedHourly`.
+   * `events-missing` has no data until the first run.
+   *
+   * The function's role has a fixed name, so a deployment without the CDK's CLI needs `CAPABILITY_NAMED_IAM`.
    * @default false
    */
   readonly verify?: boolean | VerifyProps

@@ -254,6 +254,10 @@ export class TransactionalOutbox extends OutboxMetrics {
    * delete any. Like `grantOnCall`, it covers the app's consumers in every stack. If the outbox has `verify`, the role
    * can also start the scheduled check and read its log.
    *
+   * The role also reads inbox records, metrics, alarms, the functions' variables and the stacks' events, and can list the
+   * keys of your own items in the outbox's table. It gets managed policies as the on-call role does, and the IDs of their
+   * warnings begin with `verify` instead of `onCall`.
+   *
    * @throws OutboxError INVALID_CONFIGURATION unless this is a role of the outbox's account
    */
   grantVerify(role: IRole): void {

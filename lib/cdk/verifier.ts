@@ -35,7 +35,8 @@ export interface VerifyProps {
   readonly hourly?: boolean
   /**
    * How far back each run checks, from 26 hours to `retention`. A shorter range costs less. But a loss can take the
-   * consumer's retry window to show, and the alarm ends when a missing event leaves the range.
+   * consumer's retry window to show, and the alarm ends when a missing event leaves the range. So keep it more than a
+   * day longer than your consumers' `giveUpAfter` if you can.
    * With `hourly`, this is how far back the first run starts, from 1 hour to `retention`.
    * @default - 6 days, or `retention` if that is shorter
    */
@@ -47,7 +48,8 @@ export interface VerifyProps {
   readonly timeOfDay?: string
   /**
    * Memory in MiB, 128 to 10,240. Some new accounts allow only 512. Less memory also means less CPU, so see
-   * docs/nightly-check.md#cost-and-size.
+   * docs/nightly-check.md#cost-and-size. Keep the default if your events exceed 30 KB, because a run holds several
+   * hundred at a time.
    * @default 2048
    */
   readonly memorySize?: number
