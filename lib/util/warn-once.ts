@@ -1,25 +1,44 @@
 import { sharedState } from './shared-state.js'
 
-/** Users pass these to Node's `--disable-warning`, so they must not change. */
+/** Users pass these to Node's `--disable-warning`, so they must not change. The reference shows each one's comment. */
 type WarningCode =
+  // You changed an object after you added it to a transaction.
   | 'OUTBOX_CHANGED_ACTION'
+  // You called `transact` inside another one.
   | 'OUTBOX_NESTED_TRANSACTION'
+  // A handler's task published after the handler had ended.
   | 'OUTBOX_HANDLER_ENDED'
+  // One event object went to two outboxes.
   | 'OUTBOX_EVENT_IN_TWO_OUTBOXES'
+  // `transact` got an option that it does not know.
   | 'OUTBOX_UNKNOWN_OPTION'
+  // A write has `TableName: undefined`.
   | 'OUTBOX_UNDEFINED_TABLE'
+  // A transaction that ran again has writes, but no events any more.
   | 'OUTBOX_ATTEMPT_WITHOUT_EVENTS'
+  // An inherited value won over the request context.
   | 'OUTBOX_CONTEXT_CONFLICT'
+  // A second transaction with the same idempotency key counted as a repeat.
   | 'OUTBOX_KEY_FOR_TWO_TRANSACTIONS'
+  // Two tenants used the same idempotency key.
   | 'OUTBOX_KEY_OF_TWO_TENANTS'
+  // A part of an idempotency key is `undefined` or `null`, or its last part is empty.
   | 'OUTBOX_KEY_WITHOUT_VALUE'
+  // In `recordConsumer`, an older consumer guessed a transform.
   | 'OUTBOX_GUESSED_TRANSFORM'
+  // A schema does not accept its own result.
   | 'OUTBOX_ONE_WAY_SCHEMA'
+  // A flat or bare event's data has no ID at its `aggregateIdPath`.
   | 'OUTBOX_MISSING_AGGREGATE_ID'
+  // In a recorder, a write's `:value` or `#name` is unused or undefined, which DynamoDB rejects.
   | 'OUTBOX_UNMATCHED_PLACEHOLDER'
+  // A consumer with `order` got an event without `aggregateVersion`.
   | 'OUTBOX_UNORDERED_EVENT'
+  // A consumer has `effects: 'transaction'`, but none of its handlers takes `tx`.
   | 'OUTBOX_UNUSED_TRANSACTION'
+  // `idempotency` is undefined, and the result would fail with a key.
   | 'OUTBOX_UNSTORABLE_RESULT'
+  // An `upcast` without `fromVersion` converted its own result.
   | 'OUTBOX_UPCAST_REPEATED'
 
 /** The messages that this process has warned of. */
