@@ -32,7 +32,11 @@ interface Plan {
   readonly skipped: readonly CheckResult[]
 }
 
-/** The calculation is in docs/acceptance.md. */
+/**
+ * A run should cost 0.36 USD in us-east-1, without the free tier. About 210 custom metrics and 210 metrics that alarms
+ * watch cost 0.23 USD for two hours. The rest is requests, logs and 1,500 GB-seconds of Lambda. The maximum leaves room
+ * for more expensive Regions.
+ */
 const MAX_COST = '1 USD'
 /** A check can wait 15 minutes for a queue's metric. It needs time to cause that metric, and for the alarm to react. */
 const CHECK_MINUTES = 30
