@@ -1,16 +1,14 @@
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import { COMMANDS_PAGE, withCommands } from './reference/commands.js'
-import { reference } from './reference/reference.js'
+import { listPages, reference } from './reference/reference.js'
 
-// Writes docs/reference from the docstrings of what the package exports, and the commands' flags into docs/cli.md.
+// Writes docs/reference from the docstrings of what the package exports, and from its flags, JSON fields and warnings.
 
-const { pages, undocumented } = reference('.')
+const { pages, undocumented } = reference('.', await listPages())
 rmSync('docs/reference', { recursive: true, force: true })
 for (const [path, markdown] of pages) {
   mkdirSync(dirname(path), { recursive: true })
   writeFileSync(path, markdown)
 }
-writeFileSync(COMMANDS_PAGE, await withCommands(readFileSync(COMMANDS_PAGE, 'utf8')))
 for (const name of undocumented) console.error(`${name} has no docstring`)
 if (undocumented.length > 0) process.exitCode = 1

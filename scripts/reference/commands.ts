@@ -1,38 +1,39 @@
 import { Command, Help, type Option } from 'commander'
 import { withOperateOptions } from '../../cli/commands/options.js'
 import { outboxProgram } from '../../cli/commands/run.js'
-import { formatted } from './reference.js'
-
-export const COMMANDS_PAGE = 'docs/cli.md'
-
-/** What stands between these two comments is generated. The first names a command, such as `archive ls`. */
-const BLOCK = /(<!-- generated: (.+?) -->)[\s\S]*?(<!-- end -->)/g
-const SHARED = 'shared flags'
 
 const help = new Help()
 
-/**
- * Fills in each command's synopsis, description and flags, from the declarations that `--help` prints.
- *
- * @param page the Markdown of the page about the commands
- * @throws Error if the page lacks a command, or names one that does not exist
- */
-export async function withCommands(page: string): Promise<string> {
+const VALUES = `## How values are read
+
+- An aggregate is written \`Type/id\`. If its type contains a slash, write that as \`%2F\`: \`shop%2FOrder/42\`.
+- \`--type\`, \`--aggregate\`, \`--error\`, \`--context\` and \`--event\` are compared exactly, including case, spaces, quotes and commas.
+- Repeat \`--type\` or \`--error\` to match any of the values, and \`--context\` to match all of them.
+- \`--since\` and \`--until\` take a date in UTC, a time with \`Z\` or an offset, or an age such as \`90m\`. \`--until\` is exclusive.`
+
+const WITHOUT_STACK = `The Region comes from \`--region\`, then \`AWS_REGION\`, then the profile. \`--local\` never uses your AWS credentials.
+
+Without a stack, name the resources with \`--table\` and the flags after it:
+
+- For a custom event bus, \`--bus\` needs the full ARN.
+- Give the outbox's full name in \`--outbox\` or \`OUTBOX_NAME\`, because the archive and the history of replays are stored under it.
+- Without \`dynamodb:DescribeTable\`, the command cannot check the key names, and wrong ones make the outbox look empty.`
+
+/** The page with each command's synopsis, description and flags, from the declarations that `--help` prints. */
+export async function commandsPage(): Promise<string> {
   const ignore = (): void => undefined
   const program = await outboxProgram({ out: ignore, error: ignore }, ignore, ['local'])
   const shared = withOperateOptions(new Command()).options
-  const blocks = new Map([
-    [SHARED, table('flag', shared.map(flagRow))],
-    ...leaves(program).map((command) => [nameOf(command), commandBlock(command, shared)] as const),
-  ])
-  const named = [...page.matchAll(BLOCK)].map(([, , name = '']) => name)
-  const unknown = named.find((name) => !blocks.has(name))
-  if (unknown !== undefined) throw new Error(`${COMMANDS_PAGE} names \`${unknown}\`, which is not a command`)
-  const missing = [...blocks.keys()].find((name) => !named.includes(name))
-  if (missing !== undefined)
-    throw new Error(`${COMMANDS_PAGE} needs a section with <!-- generated: ${missing} --> and <!-- end -->`)
-  const filled = page.replace(BLOCK, (_, start, name, end) => [start, blocks.get(name), end].join('\n\n'))
-  return formatted([filled]).join('')
+  return [
+    '# Flags of the commands',
+    'This page lists what `--help` prints for each command. [Commands](../cli.md) has examples, exit codes and permissions.',
+    '## Which outbox',
+    'All commands except `contracts`, `local` and `accept` take these flags. Usually you need only `--stack`.',
+    table('flag', shared.map(flagRow)),
+    WITHOUT_STACK,
+    VALUES,
+    ...leaves(program).flatMap((command) => [`## ${nameOf(command)}`, commandBlock(command, shared)]),
+  ].join('\n\n')
 }
 
 /** The commands that can be run: `orphans list`, but not `orphans`. */

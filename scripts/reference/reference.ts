@@ -2,6 +2,8 @@ import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
+import { commandsPage } from './commands.js'
+import { jsonOutputPage, warningsPage } from './lists.js'
 import { Page } from './page.js'
 import { PublicApi } from './public-api.js'
 
@@ -12,15 +14,48 @@ export interface Reference {
   readonly undocumented: readonly string[]
 }
 
+/** A page that does not come from docstrings, with its line in the list of contents. */
+export interface ListPage {
+  readonly page: string
+  readonly name: string
+  readonly about: string
+  readonly markdown: string
+}
+
+/** The lists of this package's flags, JSON fields and warnings. */
+export async function listPages(): Promise<readonly ListPage[]> {
+  return [
+    {
+      page: 'commands.md',
+      name: 'Flags',
+      about: 'The arguments and flags of each command.',
+      markdown: await commandsPage(),
+    },
+    {
+      page: 'json-output.md',
+      name: 'JSON output',
+      about: 'The fields that each command prints with `--json`.',
+      markdown: jsonOutputPage(),
+    },
+    {
+      page: 'warnings.md',
+      name: 'Warnings',
+      about: 'The code of each `OutboxWarning`.',
+      markdown: warningsPage(),
+    },
+  ]
+}
+
 /** Builds the API reference from the docstrings of the package in `folder`. Page paths are relative to that folder. */
-export function reference(folder: string): Reference {
+export function reference(folder: string, lists: readonly ListPage[] = []): Reference {
   const api = new PublicApi(entryFiles(folder))
   const pages = api.entryPoints.map((entryPoint) => ({ ...entryPoint, content: new Page(entryPoint, api) }))
-  const contents = pages.map(({ name, page, about }) => `- [${name}](${page}): ${about}`)
-  const files = ['README.md', ...pages.map(({ page }) => page)]
+  const all = [...pages.map((one) => ({ ...one, markdown: one.content.markdown })), ...lists]
+  const contents = all.map(({ name, page, about }) => `- [${name}](${page}): ${about}`)
+  const files = ['README.md', ...all.map(({ page }) => page)]
   const texts = formatted([
     `# API reference\n\n${contents.join('\n')}`,
-    ...pages.map(({ content }) => content.markdown),
+    ...all.map(({ markdown }) => markdown),
   ])
   return {
     pages: new Map(files.map((file, index) => [`docs/reference/${file}`, texts[index] ?? ''])),
@@ -48,7 +83,7 @@ const biome = createRequire(import.meta.url).resolve('@biomejs/biome/bin/biome')
 const BORDER = '<!-- The next page. -->'
 
 /** Formats Markdown pages and their code as `npm run format` does. It uses one call, because Biome is slow to start. */
-export function formatted(pages: readonly string[]): readonly string[] {
+function formatted(pages: readonly string[]): readonly string[] {
   const text = execFileSync(
     process.execPath,
     [biome, 'format', '--stdin-file-path=docs/reference/pages.md'],

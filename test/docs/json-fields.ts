@@ -1,13 +1,9 @@
-import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import type { Finding } from '../../cli/commands/doctor/check.js'
 import type { EraseDocument } from '../../cli/commands/erase/report-json.js'
 import type { ConsumerOutcome } from '../../cli/commands/history/history.js'
 import type { Status } from '../../cli/commands/status/status.js'
-
-/** A table whose first heading is a command with `--json`. */
-const TABLE = /^\| `(.+) --json` +\| fields +\|\n.*\n((?:\|.*\n)+)/gm
-const DOCUMENT = 'the document'
+import { JSON_DOCUMENTS } from '../../scripts/reference/json-documents.js'
 
 /** The fields that the docs may mark with `?`. A run need not have them, so the compiler checks their names. */
 const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
@@ -23,30 +19,11 @@ const OPTIONAL: Readonly<Record<string, readonly string[]>> = {
   history: ['isIgnored'] satisfies (keyof ConsumerOutcome)[],
 }
 
-/** The fields that docs/cli-json.md lists, by command and then by place, such as `events[].consumers[]`. */
-export const LISTED_FIELDS: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>> = new Map(
-  [...readFileSync('docs/cli-json.md', 'utf8').matchAll(TABLE)].map(([, command = '', rows = '']) => [
-    command,
-    fieldsByPlace(rows),
-  ]),
-)
-
-function fieldsByPlace(rows: string): Map<string, string[]> {
-  const places = new Map<string, string[]>()
-  let place = DOCUMENT
-  for (const row of rows.trimEnd().split('\n')) {
-    const [, first = '', fields = ''] = row.replaceAll('`', '').split(/ *\| */)
-    // A row with an empty first cell continues the one above.
-    place = first || place
-    places.set(place, [...(places.get(place) ?? []), ...fields.split(', ')])
-  }
-  return places
-}
-
 /** Expects a command's real document to have the fields that the docs list, and no others. */
 export function expectListedFields(command: string, document: object): void {
-  const places = LISTED_FIELDS.get(command)
-  if (places === undefined) throw new Error(`docs/cli-json.md has no table for \`${command} --json\``)
+  const fields = JSON_DOCUMENTS[command]?.fields
+  if (fields === undefined) throw new Error(`JSON_DOCUMENTS lacks \`${command}\``)
+  const places = new Map(Object.entries(fields).map(([place, names]) => [place, names.split(', ')]))
   const optional = OPTIONAL[command] ?? []
   const marked = [...places.values()].flat().filter((field) => field.endsWith('?'))
   expect(marked, command).toEqual(optional.map((field) => `${field}?`))
@@ -67,6 +44,6 @@ export function expectListedFields(command: string, document: object): void {
 }
 
 function objectsAt(document: object, place: string): object[] {
-  const lists = place === DOCUMENT ? [] : place.replaceAll('[]', '').split('.')
+  const lists = place === 'document' ? [] : place.replaceAll('[]', '').split('.')
   return lists.reduce((objects, list) => objects.flatMap((one) => Reflect.get(one, list) ?? []), [document])
 }

@@ -6,9 +6,10 @@ import type { RecoverPlan } from '../../cli/commands/recover/recover.js'
 import type { LeftoverPlan } from '../../cli/commands/recover/recover-leftover.js'
 import { LEFTOVER_PRINTER, RECOVER_PRINTER } from '../../cli/commands/recover/report.js'
 import { run } from '../../cli/commands/run.js'
+import { JSON_DOCUMENTS } from '../../scripts/reference/json-documents.js'
 import { WRITTEN_PAGES } from '../support/docs/pages.js'
 import { type ShellCommand, shellCommands, shellWords } from '../support/docs/shell.js'
-import { expectListedFields, LISTED_FIELDS } from './json-fields.js'
+import { expectListedFields } from './json-fields.js'
 import { BROKEN, placed, type Shop, startShop } from './operators-shop.js'
 import { findShown } from './shown-output.js'
 
@@ -97,7 +98,7 @@ it.each(COMMANDS)('the commands in $page print what the page shows', async ({ pa
   }
 })
 
-describe('the JSON fields in docs/cli-json.md', () => {
+describe('the JSON fields in docs/reference/json-output.md', () => {
   const ids = {
     dead: '',
     dropped: '',
@@ -124,7 +125,7 @@ describe('the JSON fields in docs/cli-json.md', () => {
     for (const event of [orphan, otherOrphan]) await shop.deleteRow(event)
   })
 
-  /** The command that each table is compared with, in the order in which they run. */
+  /** The command that each list is compared with, in the order in which they run. */
   const RUNS: Readonly<Record<string, () => string>> = {
     status: () => 'status',
     doctor: () => 'doctor',
@@ -173,7 +174,7 @@ describe('the JSON fields in docs/cli-json.md', () => {
   it('are all compared', () => {
     // contracts-page.int.test.ts compares `contracts`.
     const compared = [...Object.keys(RUNS), 'contracts', 'recover', 'recover --from']
-    expect([...LISTED_FIELDS.keys()].toSorted()).toEqual(compared.toSorted())
+    expect(Object.keys(JSON_DOCUMENTS).toSorted()).toEqual(compared.toSorted())
   })
 })
 

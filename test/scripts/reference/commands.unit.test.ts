@@ -1,21 +1,18 @@
 import { readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { COMMANDS_PAGE, withCommands } from '../../../scripts/reference/commands.js'
+import { commandsPage } from '../../../scripts/reference/commands.js'
 
-const page = readFileSync(COMMANDS_PAGE, 'utf8')
+const page = await commandsPage()
 
-describe('the page about the commands', () => {
-  it('has the flags that --help prints (if not, run `npm run reference`)', async () => {
-    const stale = page.replace(/^\| `--max-rcu .*\n/m, '')
-    expect(stale).not.toBe(page)
-    expect(await withCommands(stale)).toBe(page)
+describe('the pages about the commands', () => {
+  it('have the flags that --help prints', () => {
+    expect(page).toMatch(/^\| `--max-rcu <number>` \| read units/m)
+    expect(page).toContain('\n## archive ls\n')
   })
 
-  it('must have every command, and no other', async () => {
-    const start = '<!-- generated: archive ls -->'
-    await expect(withCommands(page.replace(start, ''))).rejects.toThrow(`needs a section with ${start}`)
-    await expect(withCommands(page.replace(start, '<!-- generated: archive rm -->'))).rejects.toThrow(
-      'names `archive rm`, which is not a command',
-    )
+  it('have every command in the first table of docs/cli.md, and no other', () => {
+    const commands = new Set(page.match(/(?<=^outbox )\w+/gm))
+    const cells = readFileSync('docs/cli.md', 'utf8').match(/(?<=^\| \[)`.+?`(?=\])/gm) ?? []
+    expect(cells.flatMap((cell) => cell.match(/\w+/g) ?? []).toSorted()).toEqual([...commands].toSorted())
   })
 })

@@ -2,10 +2,12 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { reference } from '../../../scripts/reference/reference.js'
+import { listPages, reference } from '../../../scripts/reference/reference.js'
+
+const lists = await listPages()
 
 describe('the API reference', () => {
-  const { pages, undocumented } = reference('.')
+  const { pages, undocumented } = reference('.', lists)
 
   it('has a docstring for each exported name and each of its public members', () => {
     expect(undocumented).toEqual([])

@@ -1,0 +1,48 @@
+import { readFileSync } from 'node:fs'
+import { JSON_DOCUMENTS } from './json-documents.js'
+
+const JSON_RULES = `# JSON output
+
+This page lists the fields that each [command](../cli.md) prints with \`--json\`.
+
+A command prints its result as one JSON document, and \`archive cat\` and \`local\` print one per line. \`?\` marks a field that can be absent.
+
+- **Check \`complete\`**, where there is one. It is false if the command could not see or do everything.
+- Progress and errors go to stderr, so stdout is empty if a command refuses to start.
+- If an error ends a change that has begun, the document is \`{ "complete": false, "error": "…" }\`, and part of the change may have been made.
+- A dry run has \`dryRun: true\`. It can have fewer fields, and any counts say what would happen.
+- Fields such as \`failed\` and \`sent\` are counts, except in \`orphans\`. A command's \`missing\` lists IDs.
+- An event's \`status\` is in upper case, except in \`history\`.
+- A suggested command lacks the flags that name your outbox, such as \`--stack\` and \`--profile\`, so add them yourself.
+- \`local --watch\` prints \`watch\` lines, whose \`kind\` is \`synthesising\`, \`reloaded\`, \`deployed\` or \`failed\`.`
+
+export function jsonOutputPage(): string {
+  const sections = Object.entries(JSON_DOCUMENTS).flatMap(([command, { fields, notes = [] }]) => [
+    `## ${command}`,
+    Object.entries(fields)
+      .map(
+        ([place, names]) => `- ${place === 'document' ? 'The document' : `\`${place}\``} has \`${names}\`.`,
+      )
+      .join('\n'),
+    ...notes,
+  ])
+  return [JSON_RULES, ...sections].join('\n\n')
+}
+
+/** A member of the type `WarningCode`, and the comment above it. */
+const WARNING = /(?:\/\/ (.+)\n +)?\| '(OUTBOX_\w+)'/g
+
+/** @throws Error if a warning's code has no comment */
+export function warningsPage(): string {
+  const rows = [...readFileSync('lib/util/warn-once.ts', 'utf8').matchAll(WARNING)].map(
+    ([, comment, code]) => {
+      if (comment === undefined) throw new Error(`${code} needs a comment that says what happened`)
+      return `| \`${code}\` | ${comment} |`
+    },
+  )
+  return [
+    '# Warnings',
+    'This page lists the code of each Node warning of the type `OutboxWarning`. To hide one, run Node with `--disable-warning=CODE`.',
+    ['| code | what happened |', '| --- | --- |', ...rows.toSorted()].join('\n'),
+  ].join('\n\n')
+}
