@@ -1,4 +1,5 @@
 import type { Stage } from 'aws-cdk-lib'
+import type { ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import type { CodePipeline, CodePipelineSource } from 'aws-cdk-lib/pipelines'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
@@ -12,3 +13,4 @@ export declare const ordersRoleArn: string
 export declare const pipeline: CodePipeline
 export declare const source: CodePipelineSource
 export declare const prod: Stage
+export declare const boundary: ManagedPolicy
