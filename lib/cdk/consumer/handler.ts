@@ -211,6 +211,7 @@ function subscribedVariable(settings: HandlerOptions, consumer: ConsumerResource
     return subscribedText({ ...subscribedBy(pattern), handledTypes })
   }
   return {
+    // Without this variable, neither the function nor `doctor` can warn about a handler that gets no events.
     [ENVIRONMENT.subscribed]: variableIfItFits(
       handlerFunction,
       ENVIRONMENT.subscribed,

@@ -159,7 +159,10 @@ export abstract class OutboxMetrics extends Construct {
     return this.metric(METRIC.pending, props)
   }
 
-  /** Events that are scheduled for later. @default - the maximum, over 5 minutes */
+  /**
+   * Events that are scheduled for later. An overdue one counts here until the sweeper first tries it.
+   * @default - the maximum, over 5 minutes
+   */
   metricScheduled(props?: MetricOptions): Metric {
     return this.metric(METRIC.scheduled, props)
   }
