@@ -216,6 +216,7 @@ function subscribedVariable(settings: HandlerOptions, consumer: ConsumerResource
     return subscribedText({ ...subscribedBy(pattern), handledTypes: handled })
   }
   return {
+    // Without this variable, neither the function nor `doctor` can warn about a handler that gets no events.
     [name]:
       needed === undefined
         ? variableIfItFits(handlerFunction, name, () => text(handledTypes), text)
