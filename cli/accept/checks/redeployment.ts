@@ -28,6 +28,7 @@ function resourcesOf({ output }: CheckContext, release: string): object {
         EventSourceArn: output('IdleArn'),
         FunctionName: output('Neighbour'),
         Enabled: true,
+        MetricsConfig: { Metrics: ['EventCount'] },
         Tags: [{ Key: 'release', Value: release }],
       },
     },
@@ -57,7 +58,7 @@ const redeployment = shared(async (context) => {
   await deploy(RELEASES[1])
   const after = await state(/^(En|Dis)abled$/)
   const rules = await completions(context, stack.name, 'AWS::Events::Rule')
-  return { before, after, patterns: rules.map((event) => propertyOf(event, 'EventPattern')) }
+  return { UUID, before, after, patterns: rules.map((event) => propertyOf(event, 'EventPattern')) }
 })
 
 export const REDEPLOYMENT_CHECKS: readonly Check[] = [
@@ -96,6 +97,24 @@ export const REDEPLOYMENT_CHECKS: readonly Check[] = [
       const { before, after } = await redeployment(context)
       if (before !== 'Disabled') throw new CannotRun(`The mapping was not paused, but ${before}.`)
       return after
+    },
+  },
+  {
+    id: 'mapping-metrics-off',
+    kind: 'requirement',
+    assumption: "An update with an empty list in `MetricsConfig` switches a mapping's metrics off.",
+    dependents: ['lib/cdk/relay.ts', 'docs/cost.md'],
+    expected: 'EventCount, then none',
+    run: async (context) => {
+      // No check uses the mapping after this one, so its metrics can stay off.
+      const [{ UUID }, lambda] = [await redeployment(context), context.client(LambdaClient)]
+      const metrics = async (): Promise<string> => {
+        const { MetricsConfig } = await lambda.send(new GetEventSourceMappingCommand({ UUID }))
+        return MetricsConfig?.Metrics?.join(', ') || 'none'
+      }
+      const before = await metrics()
+      await lambda.send(new UpdateEventSourceMappingCommand({ UUID, MetricsConfig: { Metrics: [] } }))
+      return `${before}, then ${await poll(context, { within: 90 }, metrics, (now) => now === 'none')}`
     },
   },
 ]

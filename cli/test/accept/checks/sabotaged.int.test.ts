@@ -56,6 +56,7 @@ const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string
   ['stack-event-updates', 'fail', 'other patterns'],
   ['stack-event-types', 'differs', 'number, string'],
   ['mapping-pause-tagged', 'differs', 'Disabled'],
+  ['mapping-metrics-off', 'fail', 'then EventCount'],
   ['transaction-conflicts', 'differs', 'some'],
 ]
 
@@ -113,6 +114,8 @@ const misreport: Interceptor = async ({ operation, caller, input }, next) => {
     if (caller.name.includes('Disconnected')) throw new AwsError('AccessDeniedException', 'Not on this rule.')
     return jsonResponse({ Targets: [] })
   }
+  if (operation === 'UpdateEventSourceMapping' && 'MetricsConfig' in input)
+    return next({ UUID: input['UUID'] })
   if (operation === 'UpdateSchedule') return next({ ...input, Description: undefined })
   if (operation === 'DescribeStackEvents') {
     const response = await next()
