@@ -3,6 +3,7 @@ import { CliError } from '../errors.js'
 import type { Operation, Printer, Report } from '../operation.js'
 import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
+import { splitByCopies, surveyToRemove } from '../shared/consumers/hidden-copies.js'
 import type { Letter, ListedEvent } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import {
@@ -54,9 +55,8 @@ export function dropLetters(
   const lostEvents = outbox === undefined || isForeign ? WITHOUT_ROWS : new LostEvents(source, scope, options)
   const search = { ids, filters: options, withNeighbours: consumer.hasHold }
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
-  const planOf = (seen: Survey, chosen: readonly Letter[]): Plan => ({
-    chosen,
-    skipped: [],
+  const planOf = (seen: Survey, found: readonly Letter[]): Plan => ({
+    ...splitByCopies(found, ids),
     gaps: seen.gaps,
     unseen: unseenMatches(seen, ids),
   })
@@ -72,7 +72,7 @@ export function dropLetters(
   return {
     select: async () => {
       const lookedAt = clock.now()
-      const survey = await source.survey(search)
+      const survey = await surveyToRemove(source, search)
       const plan = planOf(survey, select(survey.letters))
       // The record would go to the wrong outbox, and the sender's `verify --resend` would bring the event back.
       if (isForeign && outbox !== undefined && plan.chosen.some(({ writtenFor }) => writtenFor))

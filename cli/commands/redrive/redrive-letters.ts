@@ -9,6 +9,7 @@ import {
   unseenMatches,
 } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
+import { splitByCopies, surveyToRemove } from '../shared/consumers/hidden-copies.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { Removal } from '../shared/consumers/remove-letters.js'
 import type { ChosenLetters, Plan, RemovedLetters, Skipped } from '../shared/consumers/report.js'
@@ -35,7 +36,8 @@ export function redriveLetters(
   const { clients, consumer, clock } = source
   // Only its neighbours show whether a letter is next in its group, or from before a restart.
   const search = { ids, filters: options, withNeighbours: consumer.isFifo || consumer.hasHold }
-  const planFor = async (seen: Survey, letters: readonly Letter[], includesOld: boolean): Promise<Plan> => {
+  const planFor = async (seen: Survey, found: readonly Letter[], includesOld: boolean): Promise<Plan> => {
+    const { chosen: letters, skipped } = splitByCopies(found, ids)
     const stale = await ofEarlierLives(source, outbox, seen.letters, letters, options)
     const isStale = new Set(stale.map(({ letter }) => letter))
     const rest = planOf(
@@ -44,12 +46,12 @@ export function redriveLetters(
       letters.filter((letter) => !isStale.has(letter)),
       includesOld,
     )
-    return { ...rest, skipped: [...stale, ...rest.skipped], unseen: unseenMatches(seen, ids) }
+    return { ...rest, skipped: [...skipped, ...stale, ...rest.skipped], unseen: unseenMatches(seen, ids) }
   }
   return {
     select: async (feedback) => {
       const lookedAt = clock.now()
-      const survey = await source.survey(search)
+      const survey = await surveyToRemove(source, search)
       const found = matching(survey.letters, ids, options)
       const includesOld = options.includeOld ?? (await offerOld(source, found, feedback))
       const plan = await planFor(survey, found, includesOld)

@@ -6,6 +6,7 @@ import type { OperateOptions } from '../../options.js'
 import { plural } from '../../text.js'
 import { browseQueue, browseSeconds, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
 import type { AwsClients } from '../aws/clients.js'
+import { queueCounts } from '../aws/queues.js'
 import { compareWithCount } from '../aws/unseen-messages.js'
 import { type Consumer, explainReadError } from '../deployment/consumer.js'
 import { inVersionOrder } from './choose-letters.js'
@@ -55,6 +56,8 @@ interface Unread {
 type QueueSurvey = Pick<Survey, 'unseen' | 'counted' | 'isLagging' | 'cutGroups'> & {
   readonly queued: Map<string, Letter>
   readonly gap?: string
+  /** Whether the unseen messages may be others than those behind the seen ones of a FIFO group. */
+  readonly mayHideAny: boolean
   readonly hasEnough: boolean
   /** About how many messages it left unread for that reason. */
   readonly unread?: number
@@ -68,6 +71,8 @@ const NOTHING_KEPT: KeptFindings = { letters: [], passedOver: 0, unread: 0, isCu
 const NOTHING_UNSEEN = { unseen: 0, counted: 0, isLagging: false, cutGroups: new Set<string>() } as const
 /** One receive returns at most this many. While they are in flight, SQS shows no more of their FIFO groups. */
 const SHOWN_AT_ONCE = 10
+
+const sequence = ({ sequenceNumber = '' }: Letter): string => sequenceNumber.padStart(40, '0')
 
 /** Reads a consumer's dead letters from its dead-letter queue and its bucket, and leaves them there. */
 export class DeadLetters {
@@ -102,14 +107,19 @@ export class DeadLetters {
       gap,
       unread = 0,
       hasEnough,
+      mayHideAny,
       ...counts
     } = await this.#readQueue(search, missing, early.letters)
     // The bucket comes last, so a letter that moves there meanwhile is seen at least once.
     const kept = hasEnough ? early : await this.#readBucket(search, [...queued.values()])
-    const both = kept.letters.map((letter) => ({
-      ...letter,
-      isQueued: queued.delete(letter.shown.messageId),
-    }))
+    const lastSeen = new Map([...queued.values()].map((letter) => [letter.groupId, sequence(letter)]))
+    const isBehind = (letter: Letter): boolean =>
+      this.consumer.isFifo && sequence(letter) > (lastSeen.get(letter.groupId) ?? sequence(letter))
+    const both = kept.letters.map((letter) => {
+      const isQueued = queued.delete(letter.shown.messageId)
+      const mayBeQueued = !isQueued && (mayHideAny || (counts.unseen > 0 && isBehind(letter)))
+      return { ...letter, isQueued, mayBeQueued }
+    })
     const bucketGap =
       kept.failure && `cannot read all of the bucket: ${explainReadError(kept.failure.error, this.#options)}`
     return {
@@ -167,12 +177,14 @@ export class DeadLetters {
       }
       return 'putBack'
     }
+    // Afterwards, SQS may go on counting the messages that this look has read.
+    const wasInFlight = isFifo && this.bucket !== undefined && (await this.#hasInFlight())
     try {
       const { isCut } = await browseQueue(this.clients, { ...this.#browsing(), visit, isDone })
       const comparison = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
       const { counted, unseen: hidden } = comparison
       if (isCut && isDone())
-        return { queued, ...NOTHING_UNSEEN, hasEnough: true, unread: Math.max(hidden, 1) }
+        return { queued, ...NOTHING_UNSEEN, mayHideAny: true, hasEnough: true, unread: Math.max(hidden, 1) }
       // A full response can end in the middle of any group, and a count that is too low cannot rule that out.
       const isInDoubt = isFifo && queued.size >= SHOWN_AT_ONCE && counted < queued.size
       const groups = isFifo ? [...groupBy(queued.values(), ({ groupId }) => groupId)] : []
@@ -181,6 +193,7 @@ export class DeadLetters {
       const isLagging = !isCut && comparison.isLagging
       const found = {
         queued,
+        mayHideAny: unseen > 0 && (!isFifo || queued.size === 0 || isCut || wasInFlight),
         hasEnough: hasEnough(),
         unseen,
         counted,
@@ -195,8 +208,16 @@ export class DeadLetters {
       return { ...found, gap: `did not see about ${plural(unseen, 'message')} of the queue: ${why}${orOld}` }
     } catch (error) {
       const gap = `cannot read the queue: ${explainReadError(error, this.#options)}`
-      return { queued, ...NOTHING_UNSEEN, hasEnough: hasEnough(), gap }
+      return { queued, ...NOTHING_UNSEEN, mayHideAny: true, hasEnough: hasEnough(), gap }
     }
+  }
+
+  /** True if SQS does not say. */
+  #hasInFlight(): Promise<boolean> {
+    return queueCounts(this.clients, Promise.resolve(this.consumer.deadLetterQueueUrl)).then(
+      (counts) => counts?.inFlight !== 0,
+      () => true,
+    )
   }
 
   async #readBucket(search: Search, queued: readonly Letter[]): Promise<KeptFindings> {
@@ -212,7 +233,6 @@ export class DeadLetters {
   #sorted(kept: readonly Letter[], queued: readonly Letter[]): Letter[] {
     const byTime = [...kept, ...queued].sort((a, b) => a.sentAt.localeCompare(b.sentAt))
     if (!this.consumer.isFifo) return byTime
-    const sequence = ({ sequenceNumber = '' }: Letter): string => sequenceNumber.padStart(40, '0')
     const inOrder = [...kept].sort((a, b) => sequence(a).localeCompare(sequence(b))).concat(queued)
     const places = new Map(inOrder.map((letter, place) => [letter, place]))
     const place = (letter: Letter): number => places.get(letter) ?? 0

@@ -139,8 +139,10 @@ function report(
     ...left.map(({ shown }) => ({ ...shown, outcome: 'left', why: null })),
   ]
   const missing = missingIds([...done, ...left, ...[...skipped, ...failed].map(({ letter }) => letter)], ids)
-  // If every ID was found, other dead letters don't matter.
-  const { gaps, unseen } = ids.length > 0 && missing.length === 0 ? { gaps: [], unseen: 0 } : plan
+  // If every ID was found with all its copies, other dead letters don't matter.
+  const hasFoundAll =
+    ids.length > 0 && missing.length === 0 && !skipped.some(({ letter }) => letter.mayBeQueued)
+  const { gaps, unseen } = hasFoundAll ? { gaps: [], unseen: 0 } : plan
   const counts = { [verb]: done.length, skipped: skipped.length, failed: failed.length, left: left.length }
   const isListed = (isDryRun || verb === 'dropped') && done.length > 0
   const more = andUnseen({ unseen })

@@ -49,14 +49,23 @@ export async function removeInRounds(
       plan = await replan(survey)
     }
     if (!mayCountRemoved(survey, removal, rounds)) return plan
-    const { deadLetterQueueUrl: url, isFifo } = source.consumer
-    const seen = survey.letters.filter(({ isQueued }) => isQueued).length
-    const isStopped = (): boolean => removal.isStopped
-    await confirmEmpty(source.clients, { url, isFifo, seen }, { clock: source.clock, waits: true, isStopped })
-    return await replan(await source.survey(rounds.search))
+    return await replan(await surveyAfterLag(source, survey, rounds.search, () => removal.isStopped))
   } catch (error) {
     return { ...plan, gaps: [...plan.gaps, errorLine(error, options)] }
   }
+}
+
+/** Gives SQS's count the time to agree with the last survey, and looks again. @throws the SDK's error */
+export async function surveyAfterLag(
+  source: DeadLetters,
+  last: Survey,
+  search?: Search,
+  isStopped?: () => boolean,
+): Promise<Survey> {
+  const { deadLetterQueueUrl: url, isFifo } = source.consumer
+  const seen = last.letters.filter(({ isQueued }) => isQueued).length
+  await confirmEmpty(source.clients, { url, isFifo, seen }, { clock: source.clock, waits: true, isStopped })
+  return source.survey(search)
 }
 
 /** Whether the messages that the last survey missed may be removed ones, of this run or another, which SQS still counts. */
@@ -69,7 +78,7 @@ function mayCountRemoved(last: Survey, { removed }: Removal, { survey: first, pl
 
 function planner(
   { clock }: DeadLetters,
-  { failures }: Removal,
+  { failures, removed }: Removal,
   { survey: first, select, planOf, isNew, whyNew }: Rounds,
 ): (survey: Survey) => Promise<Plan> {
   const startedAt = clock.now()
@@ -84,6 +93,8 @@ function planner(
   const whyLate = (letter: Letter): string =>
     wasHidden(letter) ? 'SQS had not counted it when the plan was made: run it again' : whyNew
   return async (survey) => {
+    // A removed letter shows again if the keeper had hidden a copy of it.
+    for (const { shown } of survey.letters) removed.delete(shown.messageId)
     const found = select(survey.letters).filter(({ shown }) => !failures.has(shown.messageId))
     for (const letter of found) if (mayAdmit(letter)) admitted.add(letter.shown.messageId)
     const plan = await planOf(survey, found.filter(isAdmitted))

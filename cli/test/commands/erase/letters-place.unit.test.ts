@@ -62,3 +62,14 @@ it('reports a letter in flight that SQS still counts as waiting', async () => {
   lagCount(1)
   expect(await erase()).toEqual({ events: 0, gaps: [expect.stringContaining('someone else')] })
 })
+
+it.each(['killed', 'done'])('has a gap during a move, and none once the keeper is %s', async (end) => {
+  const { erase, keep, hidden, queued, stillDead } = setUp(['ours'])
+  queued.forEach(keep)
+  for (const message of queued) hidden.add(message)
+  expect((await erase())?.gaps).toEqual([expect.stringContaining('Run it again')])
+  hidden.clear()
+  if (end === 'done') queued.pop()
+  expect((await erase())?.gaps).toEqual([])
+  expect(stillDead()).toEqual([])
+})

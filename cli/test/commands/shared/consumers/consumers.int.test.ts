@@ -9,7 +9,11 @@ import {
   UpdateEventSourceMappingCommand,
 } from '@aws-sdk/client-lambda'
 import { DeleteObjectCommand, GetObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
-import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
+import {
+  ChangeMessageVisibilityCommand,
+  ReceiveMessageCommand,
+  SendMessageCommand,
+} from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Rule } from 'aws-cdk-lib/aws-events'
@@ -286,6 +290,28 @@ it('drop deletes a dead letter of a consumer without `retry` only after recordin
   expect((await json('drop --history')).drops).toMatchObject([
     { consumer: 'Plain', eventId, aggregateId: 'poison', droppedBy: expect.stringContaining('Operator') },
   ])
+})
+
+it('drop leaves a letter that a killed keeper has copied and hidden, and deletes both copies later', async () => {
+  const moved = letter('moved')
+  await sendTo('DeadLetterQueue', moved, true)
+  const QueueUrl = cloud.physicalId('Post/Mail/DeadLetterQueue')
+  const { Messages: [message = {}] = [] } = await queues.send(
+    new ReceiveMessageCommand({ QueueUrl, VisibilityTimeout: 300, MessageSystemAttributeNames: ['All'] }),
+  )
+  const kept = keptLetter(message)
+  await s3.send(new PutObjectCommand({ Bucket, Key: keptKey(kept), Body: keptText(kept) }))
+  const drop = () => outbox(`drop ${moved.eventId} --consumer Mail --yes`)
+  expect(await drop()).toMatchObject({
+    code: 1,
+    out: expect.stringContaining('run it again in a few minutes'),
+    error: expect.stringContaining('did not see about 1 message of the queue'),
+  })
+
+  const { ReceiptHandle } = message
+  await queues.send(new ChangeMessageVisibilityCommand({ QueueUrl, ReceiptHandle, VisibilityTimeout: 0 }))
+  expect(await drop()).toMatchObject({ code: 0, out: expect.stringContaining('1 dropped') })
+  expect((await json('status')).consumers[0]).toMatchObject({ name: 'Mail', dead: 0 })
 })
 
 it("drop deletes the outbox's dead row and its notice, and needs `grantDrop`", async () => {

@@ -13,6 +13,7 @@ import { onTestFinished } from 'vitest'
 import { keptKey, keptLetter, keptText } from '../../../../../lib/dead-letter/kept-letter.js'
 import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
 import { dropLetters, droppedPrinter } from '../../../../commands/drop/drop-letters.js'
+import type { DropOptions } from '../../../../commands/drop/options.js'
 import { runChange } from '../../../../commands/frame.js'
 import type { RedriveOptions } from '../../../../commands/redrive/options.js'
 import { redriveLetters } from '../../../../commands/redrive/redrive-letters.js'
@@ -181,18 +182,19 @@ export function setUpDeadLetters(
     return { code, out: lines.join('\n') }
   }
   const table = mockClient(clients.documents).resolves({})
-  const drop = async (ask?: (question: string) => Promise<string>, dryRun?: true) => {
+  const runDrop = async (ids: string[], flags: DropOptions, ask?: (question: string) => Promise<string>) => {
     const lines: string[] = []
     const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
-    const flags = { all: true, dryRun } as const
     const code = await runChange(
-      dropLetters(source, createDeployment(source.clients, outbox), [], flags),
+      dropLetters(source, createDeployment(source.clients, outbox), ids, flags),
       droppedPrinter({}),
       flags,
       terminal,
     )
     return { code, out: lines.join('\n'), records: table.commandCalls(PutCommand).length }
   }
+  const drop = (ask?: (question: string) => Promise<string>, dryRun?: true) =>
+    runDrop([], { all: true, dryRun }, ask)
   const stillDead = () => [
     ...[...objects.values()].map((text) => idOf(JSON.parse(text).body)),
     ...queued.map(({ Body }) => idOf(Body)),
@@ -202,6 +204,7 @@ export function setUpDeadLetters(
     outbox,
     redrive,
     drop,
+    runDrop,
     sent,
     notes,
     stillDead,
