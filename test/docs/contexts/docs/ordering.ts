@@ -1,3 +1,3 @@
 export { defineConsumer } from 'serverless-outbox'
 export { orderPaid } from './consumers.js'
-export { orderPlaced } from './idempotency.js'
+export { orderPlaced } from './order-writer.js'

@@ -3,7 +3,7 @@ import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { ITopic } from 'aws-cdk-lib/aws-sns'
 import { defineConsumer } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { orderPlaced } from './idempotency.js'
+import { orderPlaced } from './order-writer.js'
 
 export { createConsumer } from 'serverless-outbox'
 

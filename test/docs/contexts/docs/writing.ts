@@ -1,7 +1,7 @@
 import type { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import type { OutboxEvent, PutAction } from 'serverless-outbox'
 
-export { idempotency, outbox, userId, webhook, work } from './idempotency.js'
+export { idempotency, outbox, userId, webhook, work } from './order-writer.js'
 
 export declare const orderId: string
 export declare const requestKey: string

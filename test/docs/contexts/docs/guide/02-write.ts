@@ -1,5 +1,5 @@
 export { orderPaid } from '../cookbook.js'
-export { body, orderPlaced, userId } from '../idempotency.js'
+export { body, orderPlaced, userId } from '../order-writer.js'
 
 export declare const requestKey: string
 export declare const id: string

@@ -1,6 +1,6 @@
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer } from 'serverless-outbox'
-import { orderPlaced } from '../idempotency.js'
+import { orderPlaced } from '../order-writer.js'
 
 export { Duration } from 'aws-cdk-lib'
 export { outbox } from '../consumers.js'

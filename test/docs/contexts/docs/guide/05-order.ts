@@ -1,2 +1,2 @@
 export { orderPaid } from '../cookbook.js'
-export { orderPlaced } from '../idempotency.js'
+export { orderPlaced } from '../order-writer.js'

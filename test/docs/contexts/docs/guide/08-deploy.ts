@@ -1,5 +1,5 @@
 import { defineConsumer } from 'serverless-outbox'
-import { orderPlaced } from '../idempotency.js'
+import { orderPlaced } from '../order-writer.js'
 
 export { ordersFunction, shipments, shippingFunction } from '../../README.js'
 

@@ -1,3 +1,3 @@
 export { defineConsumer, defineEvent } from 'serverless-outbox'
 export { z } from 'zod'
-export { orderPlaced } from '../idempotency.js'
+export { orderPlaced } from '../order-writer.js'
