@@ -13,7 +13,7 @@ export async function keepAll(
   input: Partial<SharedKeeperInput> | null,
   keep: (consumer: KeeperEnvironment, allowance: Allowance) => Promise<void>,
 ): Promise<void> {
-  if (input?.consumers === undefined)
+  if (!input?.consumers?.length)
     throw new OutboxError(
       'INVALID_CONFIGURATION',
       "Expected `consumers` in the event. To run this keeper by hand, pass it the input of its stack's KeeperSchedule",
