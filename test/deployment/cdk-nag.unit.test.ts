@@ -1,6 +1,7 @@
 import { App, type CfnResource, Stack } from 'aws-cdk-lib'
 import { AccountRootPrincipal, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { AwsSolutionsChecks, ServerlessChecks } from 'cdk-nag'
+import type { IConstruct } from 'constructs'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it, vi } from 'vitest'
 import { isRecord } from '../../local/cloud/core/json.js'
@@ -103,7 +104,8 @@ it("the parts of a role's split policy have its exceptions, and no others", () =
   expect(findingsIn(role)).toEqual({ 2: left, 3: left })
 })
 
-function isOurs(construct: object): boolean {
+function isOurs(construct: IConstruct): boolean {
+  if (construct.node.id === 'DeadLetterKeeper') return true
   return [TransactionalOutbox, OutboxConsumer, OutboxMonitoring].some((kind) => construct instanceof kind)
 }
 

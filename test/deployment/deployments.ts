@@ -1,6 +1,6 @@
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { Vpc } from 'aws-cdk-lib/aws-ec2'
+import { type IVpc, Vpc } from 'aws-cdk-lib/aws-ec2'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
@@ -17,6 +17,7 @@ export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'a VPC': inVpc,
   'consumers of every kind': consumers,
   'a consumer with retry': retrying,
+  'a compact outbox': compact,
   'a TableV2 of the app': tableV2OfTheApp,
   'a Table of the app': tableOfTheApp,
   'an imported table and bus': importedTableAndBus,
@@ -63,14 +64,17 @@ function customerManagedKey(): Stack {
   return stack
 }
 
-function inVpc(): Stack {
-  const stack = new Stack(new App(), 'Shop')
-  const vpc = Vpc.fromVpcAttributes(stack, 'Vpc', {
+function importedVpc(stack: Stack): IVpc {
+  return Vpc.fromVpcAttributes(stack, 'Vpc', {
     vpcId: 'vpc-0123456789abcdef0',
     availabilityZones: ['eu-west-1a', 'eu-west-1b'],
     privateSubnetIds: ['subnet-0123456789abcdef0', 'subnet-0123456789abcdef1'],
   })
-  new TransactionalOutbox(stack, 'Outbox', { vpc }).addConsumer('Mail', {
+}
+
+function inVpc(): Stack {
+  const stack = new Stack(new App(), 'Shop')
+  new TransactionalOutbox(stack, 'Outbox', { vpc: importedVpc(stack) }).addConsumer('Mail', {
     events: ['OrderPaid'],
     handler: handlerFunction(stack),
     retry: true,
@@ -131,6 +135,22 @@ function retrying(): Stack {
     retry: { keepDeadLettersFor: Duration.days(90) },
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
   })
+  return stack
+}
+
+function compact(): Stack {
+  const stack = new Stack(new App(), 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    compact: true,
+    vpc: importedVpc(stack),
+    encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
+  })
+  for (let place = 0; place < 2; place += 1)
+    outbox.addConsumer(`Audit${place}`, {
+      allEvents: true,
+      handler: handlerFunction(stack, `Handler${place}`),
+      retry: { keepDeadLettersFor: Duration.days(90) },
+    })
   return stack
 }
 

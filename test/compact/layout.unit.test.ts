@@ -1,0 +1,329 @@
+import { App, Duration, NestedStack, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { Vpc } from 'aws-cdk-lib/aws-ec2'
+import { Rule } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { Key } from 'aws-cdk-lib/aws-kms'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { type DeadLetterQueue, Queue } from 'aws-cdk-lib/aws-sqs'
+import { defineConsumer } from 'serverless-outbox'
+import {
+  OutboxConsumer,
+  OutboxMonitoring,
+  TransactionalOutbox,
+  type TransactionalOutboxProps,
+} from 'serverless-outbox/cdk'
+import { describe, expect, it } from 'vitest'
+import { ENVIRONMENT } from '../../lib/environment.js'
+import { parseSubscribed } from '../../lib/subscribed-variable.js'
+import { CONSUMER_METRIC } from '../../lib/telemetry/names.js'
+import { alarmHistory } from '../support/cdk/alarm-history.js'
+import { handlerFunction, type UntypedProps } from '../support/cdk/consumer-stack.js'
+import { alarmsOf, descriptionText } from '../support/cdk/monitored-stack.js'
+import { messageOf, override, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import { orderPaid } from '../support/events.js'
+
+const definition = (name: string) => defineConsumer(name, { events: [orderPaid], effects: 'transaction' })
+
+const retentionPeriod = Duration.days(14)
+const env = { region: 'eu-west-1' }
+
+/** The stack `Shop` with a compact outbox. */
+function setUp(props: (stack: Stack) => TransactionalOutboxProps = () => ({}), app = new App()) {
+  const stack = new Stack(app, 'Shop', { env })
+  const topic = new Topic(stack, 'Pager')
+  const given = props(stack)
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'orders',
+    compact: true,
+    ...given,
+    monitoring: given.monitoring === false ? false : { topic, ...given.monitoring },
+  })
+  const add = (name: string, own: UntypedProps = {}, scope: Stack = stack) =>
+    outbox.addConsumer(definition(name), {
+      handler: own['handler'] ?? handlerFunction(scope, `${name}Fn`),
+      ...own,
+    } as never)
+  return { stack, outbox, add, template: () => Template.fromStack(stack) }
+}
+
+function withConsumers(count: number, props?: (stack: Stack) => TransactionalOutboxProps): Template {
+  const { add, template } = setUp(props)
+  for (let place = 0; place < count; place += 1) add(`C${place}`)
+  return template()
+}
+
+/** Without the app's own functions and topic. */
+const ours = (template: Template): [string, { Type: string }][] =>
+  Object.entries<{ Type: string }>(template.toJSON()['Resources']).filter(([id]) =>
+    /^(Outbox|DeadLetterKeeper)/.test(id),
+  )
+const alarmsIn = (template: Template, owner: string): string[] =>
+  [...alarmsOf(template).values()]
+    .filter(({ AlarmName }) => AlarmName.includes(`-${owner}-`))
+    .map(({ AlarmName }) => AlarmName.replace(/^.*[0-9A-F]{8}-/, ''))
+const keepersIn = (template: Template): string[] =>
+  Object.keys(template.findResources('AWS::Lambda::Function'))
+    .filter((id) => id.includes('Keeper'))
+    .map((id) => id.slice(0, -8))
+
+/** The props of a consumer that takes over a queue and a rule of the app. */
+function ownQueue(stack: Stack, deadLetterQueue: DeadLetterQueue): UntypedProps {
+  const queue = new Queue(stack, 'Queue', { deadLetterQueue, visibilityTimeout: Duration.minutes(1) })
+  return {
+    queue,
+    rule: new Rule(stack, 'Rule', { eventPattern: { source: ['orders'] }, targets: [new SqsQueue(queue)] }),
+  }
+}
+
+const FOUR = [
+  'consumer-dead-letters',
+  'consumer-undelivered',
+  'consumer-stalled',
+  'consumer-new-dead-letters',
+]
+
+describe('the size', () => {
+  const three = withConsumers(3)
+
+  it('is 15 resources for a further consumer, with four alarms and no function or schedule', () => {
+    const types = ours(three).flatMap(([id, { Type }]) => (id.startsWith('OutboxC2') ? Type : []))
+    expect(types).toHaveLength(15)
+    expect(types.filter((type) => /Lambda::Function|Scheduler|IAM::Role/.test(type))).toEqual([])
+    expect(alarmsIn(three, 'C2')).toEqual(FOUR)
+  })
+
+  it('is 92 resources for an outbox with three consumers, of which 21 are alarms', () => {
+    expect([ours(three).length, alarmsOf(three).size]).toEqual([92, 21])
+    expect(alarmsIn(three, 'DeadLetterKeeper')).toEqual(['keeper-failing'])
+  })
+
+  it('lets 24 consumers and their functions fit in a stack, with all their alarms', () => {
+    const full = withConsumers(24)
+    expect(alarmsOf(full).size).toBe(8 + 1 + 24 * 4)
+    expect(keepersIn(full)).toEqual(['DeadLetterKeeper'])
+  }, 120_000)
+
+  it('keeps every resource that holds an event as it is, so that a switch moves none', () => {
+    const holders = (template: Template) =>
+      ours(template).filter(
+        ([id, { Type }]) => /Queue$|Bucket$|Table$|Rule$/.test(Type) && !id.includes('Placeholder'),
+      )
+    expect(holders(three)).toEqual(holders(withConsumers(3, () => ({ compact: false }))))
+  })
+
+  it('fails in a full stack instead of leaving out an alarm of a compact consumer', () => {
+    const limit = Object.keys(withConsumers(1).toJSON()['Resources']).length - 3
+    const { add, template } = setUp(
+      undefined,
+      new App({ context: { '@aws-cdk/core:stackResourceLimit': limit } }),
+    )
+    add('C0')
+    expect(template).toThrow(/is greater than allowed maximum/)
+  })
+})
+
+describe('the prop', () => {
+  it("on a consumer wins over the outbox's, in both directions", () => {
+    const compact = setUp()
+    compact.add('Large', { compact: false })
+    expect(keepersIn(compact.template())).toEqual(['OutboxLargeKeeper'])
+    expect(alarmsIn(compact.template(), 'Large')).toHaveLength(6)
+
+    const large = setUp(() => ({ compact: undefined }))
+    large.add('Small', { compact: true })
+    expect(keepersIn(large.template())).toEqual(['DeadLetterKeeper'])
+    expect(alarmsIn(large.template(), 'Small')).toEqual(FOUR)
+    expect(alarmsOf(large.template()).has('iterator-age')).toBe(true)
+  })
+
+  it("leaves all alarms to `alarms: 'all'`, which still share the keeper's", () => {
+    const template = withConsumers(2, () => ({ monitoring: { alarms: 'all' } }))
+    expect(alarmsIn(template, 'C1')).toEqual([...FOUR, 'consumer-failing', 'consumer-crashing'])
+    expect(alarmsIn(template, 'DeadLetterKeeper')).toEqual(['keeper-failing'])
+    expect(alarmsOf(template).has('iterator-age')).toBe(true)
+  })
+
+  it('also gives a monitoring of your own the essential alarms', () => {
+    const { stack, outbox, template } = setUp(() => ({ monitoring: false }))
+    new OutboxMonitoring(stack, 'Watch', { outbox })
+    expect(alarmsOf(template()).size).toBe(8)
+  })
+
+  it('must be true or false', () => {
+    expect(messageOf(() => setUp(() => ({ compact: 'false' as never })))).toMatch(
+      /`compact`.*`true` or `false`/,
+    )
+    expect(messageOf(() => setUp().add('Mail', { compact: 'false' }))).toMatch(/`compact`.*`true` or `false`/)
+  })
+})
+
+describe('the shared keeper', () => {
+  it('exists once in each stack, nested or not', () => {
+    const { stack, add } = setUp()
+    const stacks = [
+      stack,
+      new Stack(stack.node.root as App, 'Other', { env }),
+      new NestedStack(stack, 'Nested'),
+    ]
+    for (const [place, scope] of stacks.entries())
+      for (const name of ['A', 'B']) add(`${name}${place}`, {}, scope)
+    expect(stacks.map((one) => keepersIn(Template.fromStack(one)))).toEqual(
+      Array(3).fill(['DeadLetterKeeper']),
+    )
+  })
+
+  it('is told of each consumer, and of its rule unless that is switched off', () => {
+    const { add, template } = setUp()
+    add('First')
+    override(add('Second').rule, 'State', 'DISABLED')
+    const { Target } = resource(template(), 'AWS::Scheduler::Schedule', 'DeadLetterKeeper').Properties
+    expect(
+      JSON.stringify(Target).match(/Outbox(First|Second)[A-Za-z]+?(Queue|Bucket)|Outbox\w+Rule/g),
+    ).toEqual([
+      'OutboxFirstDeadLetterQueue',
+      'OutboxFirstDeadLetterBucket',
+      'OutboxFirstRule',
+      'OutboxSecondDeadLetterQueue',
+      'OutboxSecondDeadLetterBucket',
+    ])
+  })
+
+  it('lets one consumer depend on another, in either order', () => {
+    const { add, template } = setUp()
+    const [first, second, third] = [add('First'), add('Second'), add('Third')]
+    first.node.addDependency(second)
+    third.node.addDependency(first)
+    expect(template).not.toThrow()
+  })
+
+  it('is not given a dead-letter queue with a redrive policy, which would hold its alarm on', () => {
+    const { stack, add, template } = setUp()
+    const onward = { queue: new Queue(stack, 'Last'), maxReceiveCount: 5 }
+    const deadLetterQueue = {
+      queue: new Queue(stack, 'Dead', { retentionPeriod, deadLetterQueue: onward }),
+      maxReceiveCount: 500,
+    }
+    add('Own', ownQueue(stack, deadLetterQueue))
+    expect(keepersIn(template())).toEqual(['OutboxOwnKeeper'])
+  })
+
+  it('warns of a consumer whose key or network it does not have', () => {
+    const { stack, outbox, add } = setUp((scope) => ({ vpc: new Vpc(scope, 'Vpc') }))
+    add('First')
+    add('Same')
+    add('Secret', { encryptionKey: new Key(stack, 'Key') })
+    const handler = handlerFunction(stack)
+    new OutboxConsumer(stack, 'Far', definition('Far'), {
+      eventBus: outbox.eventBus,
+      source: 'far',
+      handler,
+      compact: true,
+    })
+    expect(
+      warningsOf(stack)
+        .filter((text) => text.includes('sharedKeeperDiffers'))
+        .sort()
+        .reverse(),
+    ).toEqual([
+      expect.stringMatching(
+        /Secret shares .* set up for First\. So its log does not use this consumer's key\./,
+      ),
+      expect.stringMatching(/Far shares .* another network/),
+    ])
+  })
+
+  it("has one alarm, which notifies up to five of its consumers' topics, and which a loop sees once", () => {
+    const { stack, outbox, template } = setUp()
+    const alarms = Array.from({ length: 7 }, (_, place) => {
+      const [name, monitoring] = [
+        `C${place}`,
+        place === 0 ? {} : { topic: new Topic(stack, `Topic${place}`) },
+      ]
+      const props = { eventBus: outbox.eventBus, source: 'orders', compact: true, monitoring }
+      return new OutboxConsumer(stack, name, definition(name), {
+        ...props,
+        handler: handlerFunction(stack, `${name}Fn`),
+      }).ownAlarms
+    })
+    expect(new Set(alarms.map((each) => each?.keeperFailing)).size).toBe(1)
+    expect(alarms.filter((each) => Object.keys(each ?? {}).includes('keeperFailing'))).toHaveLength(1)
+    expect(
+      resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties['AlarmActions'],
+    ).toHaveLength(5)
+  })
+
+  it("leaves the handled types to the consumer's function, even with its own queue or little room", () => {
+    const { stack, add, template } = setUp()
+    const deadLetterQueue = { queue: new Queue(stack, 'Dead', { retentionPeriod }), maxReceiveCount: 500 }
+    add('Own', ownQueue(stack, deadLetterQueue))
+    add('Full', { handler: handlerFunction(stack, 'FullFn', { environment: { OWN: 'x'.repeat(2_800) } }) })
+    for (const id of ['OwnFn', 'FullFn']) {
+      const { hasHandler } = parseSubscribed(variables(template(), id))
+      expect([hasHandler?.('OrderPaid'), hasHandler?.('OrderMoved')], id).toEqual([true, false])
+    }
+  })
+})
+
+describe('idle metrics', () => {
+  const quietIn = (template: Template) => variables(template, 'OutboxSweeper')[ENVIRONMENT.quietGauges]
+
+  it('are left out', () => {
+    const template = withConsumers(0)
+    expect(quietIn(template)).toBe('EventsPending,EventsScheduled,NoticesWaiting')
+    const { Properties } = resource(template, 'AWS::Lambda::EventSourceMapping', 'OutboxRelayMapping')
+    expect(Properties['MetricsConfig']).toEqual({ Metrics: [] })
+  })
+
+  it("stay if an alarm reads them, ours or the app's, because it could not end without a 0", () => {
+    const { stack, outbox, template } = setUp(() => ({ monitoring: { alarms: 'all' } }))
+    const elsewhere = new Stack(stack.node.root as App, 'Alarms', { env })
+    outbox.metricPending().createAlarm(elsewhere, 'Backlog', { threshold: 100, evaluationPeriods: 1 })
+    expect(quietIn(template())).toBe('EventsScheduled')
+  })
+})
+
+describe('consumer-stalled', () => {
+  const alarmOf = (props: UntypedProps = {}) => {
+    const { add, template } = setUp()
+    add('Shipping', props)
+    return alarmsOf(template()).get('consumer-stalled')
+  }
+  const [usual, slow] = [alarmOf(), alarmOf({ retry: { backoffCap: Duration.hours(2) } })]
+  /** Other events succeed all the time. One is tried at this interval for ten hours. */
+  const tried = (alarm: typeof usual, every: number, report: (minute: number) => object) =>
+    alarmHistory(alarm, 900, (minute) => ({
+      NumberOfMessagesReceived: 10,
+      NumberOfMessagesDeleted: 10,
+      ...(minute >= 0 && minute <= 600 && minute % every === 0 && report(minute)),
+    }))
+  const failure = (minute: number) => ({ [CONSUMER_METRIC.retryAge]: minute * 60 })
+  const crash = () => ({ Errors: 1 })
+
+  it.each([
+    ['failing', 6, 15, usual, failure, 32],
+    ['crashing', 5, 15, usual, crash, 32],
+    ['failing', 6, 120, slow, failure, 122],
+    ['crashing', 5, 120, slow, crash, 2],
+  ])(
+    'reports an event that keeps %s with the value %i, and stays on between tries that are %i minutes apart',
+    (_what, value, every, alarm, report, within) => {
+      const history = tried(alarm, every, report)
+      expect(history.at(600)).toMatchObject({ state: 'ALARM', value })
+      expect(history.at(600).since).toBeLessThanOrEqual(within)
+      expect(history.at(900).state).toBe('OK')
+    },
+  )
+
+  it('ignores two crashes, and a failure that a retry cures', () => {
+    expect(
+      tried(usual, 5, (minute) => (minute < 10 ? { ...crash(), ...failure(minute) } : {})).isQuiet(),
+    ).toBe(true)
+  })
+
+  it('names each cause, and the log lines of a failing event', () => {
+    expect(descriptionText(usual?.AlarmDescription ?? '')).toMatch(
+      /keeps crashing \(value 5\) or keeps failing for an event \(value 6\).*\$\.outcome = "failed"/,
+    )
+  })
+})
