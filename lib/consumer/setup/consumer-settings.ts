@@ -1,16 +1,18 @@
 // What a consumer runs on. Both forms of `createConsumer` become these settings, and nothing below asks which form it was.
 
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { invalidOption } from '../../errors.js'
+import type { Outbox } from '../../outbox/outbox.js'
 import { assertTracing } from '../../telemetry/tracing.js'
 import { type Clock, systemClock } from '../../util/clock.js'
 import { isBetween } from '../../util/guards.js'
+import type { InboxTable } from '../inbox/inbox-store.js'
+import type { QueueUrls } from '../message/consumer-queue.js'
 import type { InterpreterOptions } from '../message/interpreter.js'
-import type {
-  CommonOptions,
-  HoldSettings,
-  OutsideEffectsSettings,
-  TransactionalInboxSettings,
-} from './consumer-options.js'
+import type { Start } from '../message/order.js'
+import type { HoldSchedule } from '../settle/hold-schedule.js'
+import type { CommonOptions } from './consumer-options.js'
 
 const DEFAULT_CONCURRENCY = 10
 const MAX_CONCURRENCY = 100
@@ -26,11 +28,20 @@ interface CommonSettings
   readonly random: () => number
 }
 
+type InboxEffects =
+  | { readonly effects: 'outside'; readonly client?: DynamoDBClient }
+  | {
+      readonly effects: 'transaction'
+      readonly client?: DynamoDBClient | DynamoDBDocumentClient
+      readonly outbox?: Outbox
+    }
+
+/** What `inbox` and `hold` leave out comes from the construct's variables. */
 export interface ConsumerSettings extends CommonSettings, InterpreterOptions {
   /** @default - the construct's */
   readonly name?: string
-  readonly inbox?: OutsideEffectsSettings | TransactionalInboxSettings
-  readonly hold?: HoldSettings
+  readonly inbox?: InboxEffects & Partial<InboxTable>
+  readonly hold?: { readonly from: Start } & Partial<HoldSchedule & QueueUrls>
   /** Whether the consumer receives every event of its aggregates. */
   readonly getsAllEvents: boolean
   /** Whether a transactional inbox stores each aggregate's position, which costs a write. */
@@ -49,23 +60,16 @@ type GivenOptions = CommonOptions & Pick<CommonSettings, 'attempts'>
 export function commonSettings(options: GivenOptions, effects: string | undefined): CommonSettings {
   assertCommonOptions(options)
   assertAttempts(options, effects)
-  const {
-    onReplay = 'handle',
-    concurrency = DEFAULT_CONCURRENCY,
-    clock = systemClock,
-    random = Math.random,
-  } = options
-  const { contextSigner, tracing, onError, reportBatchItemFailures, attempts } = options
   return {
-    onReplay,
-    concurrency,
-    clock,
-    random,
-    contextSigner,
-    tracing,
-    onError,
-    reportBatchItemFailures,
-    attempts,
+    onReplay: options.onReplay ?? 'handle',
+    concurrency: options.concurrency ?? DEFAULT_CONCURRENCY,
+    clock: options.clock ?? systemClock,
+    random: options.random ?? Math.random,
+    contextSigner: options.contextSigner,
+    tracing: options.tracing,
+    onError: options.onError,
+    reportBatchItemFailures: options.reportBatchItemFailures,
+    attempts: options.attempts,
   }
 }
 

@@ -1,13 +1,12 @@
 // Checks a definition's handlers and options, and turns them into the consumer's settings.
 
-import { ENVIRONMENT } from '../../environment.js'
+import { ENVIRONMENT, isInLambda } from '../../environment.js'
 import { invalidOption } from '../../errors.js'
 import { isObject } from '../../util/guards.js'
 import { warnOnce } from '../../util/warn-once.js'
 import { deliveryOf, withDelivery } from '../message/delivery.js'
 import { type ConsumedEvent, on, type Subscription } from '../message/subscription.js'
-import { assertDefinitionAsDeployed } from './as-deployed.js'
-import type { HoldSettings } from './consumer-options.js'
+import { differs } from './as-deployed.js'
 import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
 import {
   type ConsumerDefinition,
@@ -58,10 +57,10 @@ export function definitionSettings(
   }
 }
 
-function holdOf(order: ConsumerOrder | undefined): HoldSettings | undefined {
+function holdOf(order: ConsumerOrder | undefined): ConsumerSettings['hold'] {
   if (order === undefined || order === 'report') return undefined
-  if (isObject(order)) return { start: 'first', firstVersion: order.fromVersion }
-  return { start: order === 'fromFirst' ? 'first' : 'here' }
+  if (order === 'fromHere') return { from: { kind: 'here' } }
+  return { from: { kind: 'first', version: order === 'fromFirst' ? 1 : order.fromVersion } }
 }
 
 /** Makes sure that neither a missing `order` nor a missing version switches a handler's guard off in silence. */
@@ -181,6 +180,32 @@ function assertHandlerOptions(
     throw invalidOption('onUnknown', "be absent, because the handler '*' gets all other types")
   if (typeof logErrorMessages !== 'boolean')
     throw invalidOption('logErrorMessages', 'be true or false', logErrorMessages)
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION if the construct was given another definition */
+function assertDefinitionAsDeployed(definition: ConsumerDefinition, environment: Environment): void {
+  // A test, or a stack that was written by hand, sets only the variables that it needs.
+  if (!isUnderConstruct(environment)) return
+  const { name, effects, order } = definition
+  const fix =
+    'pass the same definition to `addConsumer` and to `createConsumer`, and deploy both. Give each consumer a module of its own'
+  // The older form's construct has no definition.
+  const deployedName = environment[ENVIRONMENT.consumerDefinition] ?? name
+  if (name !== deployedName) throw differs('definition.name', deployedName, name, fix)
+  const hasInbox = environment[ENVIRONMENT.inboxTableName] !== undefined
+  // The older form's construct need not say which kind of inbox it has.
+  const anyInbox = effects === 'repeatable' ? 'transaction` or `outside' : effects
+  const deployed = hasInbox ? (environment[ENVIRONMENT.inboxEffects] ?? anyInbox) : 'repeatable'
+  if (effects !== deployed) throw differs('effects', deployed, effects, fix)
+  const holds = environment[ENVIRONMENT.holdDeadlineSeconds] !== undefined
+  if (holds !== (orderedAggregateType(definition) !== undefined))
+    throw differs('order', holds ? 'an order that waits' : 'no order that waits', JSON.stringify(order), fix)
+}
+
+function isUnderConstruct(environment: Environment): boolean {
+  const queueArn =
+    environment[ENVIRONMENT.partialResponsesQueueArn] ?? environment[ENVIRONMENT.consumerQueueArn]
+  return isInLambda(environment) && queueArn !== undefined
 }
 
 /** A wrapped handler may declare no parameters at all, so only a handler that takes just `event` proves anything. */

@@ -2,7 +2,7 @@
 
 import { invalidOption } from '../../errors.js'
 import { isObject } from '../../util/guards.js'
-import type { ConsumerOptions } from './consumer-options.js'
+import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
 import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
 
 type Name = keyof ConsumerOptions
@@ -36,7 +36,7 @@ export function olderFormSettings(options: ConsumerOptions): ConsumerSettings {
     name,
     subscriptions: events,
     inbox,
-    hold,
+    hold: hold && holdOf(hold),
     getsAllEvents,
     // The checks have refused a handler that takes `tx` without a transactional inbox.
     onUnknown:
@@ -48,6 +48,18 @@ export function olderFormSettings(options: ConsumerOptions): ConsumerSettings {
     expectsRetries: false,
     logErrorMessages: false,
   }
+}
+
+function holdOf({
+  start,
+  firstVersion = 1,
+  deadlineSeconds,
+  retrySeconds,
+  queueUrl,
+  deadLetterQueueUrl,
+}: HoldSettings): ConsumerSettings['hold'] {
+  const from = start === 'first' ? { kind: start, version: firstVersion } : { kind: start }
+  return { from, deadlineSeconds, retrySeconds, queueUrl, deadLetterQueueUrl }
 }
 
 /** Checks the options at run time, including rules that the types cannot express. */

@@ -13,7 +13,7 @@ import { invalidOption, OutboxError, quoteSetting } from '../../errors.js'
 import type { InboxTable } from '../inbox/inbox-store.js'
 import type { QueueUrls } from '../message/consumer-queue.js'
 import type { RetrySchedule } from '../message/retry-schedule.js'
-import type { HoldSettings } from './consumer-options.js'
+import type { HoldSchedule } from '../settle/hold-schedule.js'
 import type { ConsumerSettings } from './consumer-settings.js'
 
 export type Environment = Readonly<Record<string, string | undefined>>
@@ -66,9 +66,9 @@ export function inboxTable(
 
 /** @throws OutboxError INVALID_CONFIGURATION naming the option or the variable */
 export function holdSettings(
-  hold: HoldSettings,
+  hold: Partial<HoldSchedule & QueueUrls>,
   environment: Environment,
-): Required<Omit<HoldSettings, 'start' | 'firstVersion'>> {
+): HoldSchedule & QueueUrls {
   return {
     queueUrl: text('hold.queueUrl', ENVIRONMENT.consumerQueueUrl, hold.queueUrl, environment),
     deadLetterQueueUrl: text(

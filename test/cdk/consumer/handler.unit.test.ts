@@ -282,7 +282,7 @@ describe('createConsumer', () => {
   })
 
   it("reads the default `hold` settings from the handler's environment", () => {
-    expect(holdSettings({ start: 'first' }, environment)).toMatchObject({
+    expect(holdSettings({}, environment)).toMatchObject({
       deadlineSeconds: 91 * 60,
       retrySeconds: 10,
     })
@@ -292,10 +292,10 @@ describe('createConsumer', () => {
     const read = variablesRead((variables) => {
       consumerName({}, variables)
       inboxTable({ effects: 'transaction' }, variables)
-      holdSettings({ start: 'first' }, variables)
+      holdSettings({}, variables)
       parseSubscribed(variables)
       reportsItemFailures({ reportBatchItemFailures: true }, variables, 'arn')
-      assertAsDeployed({ inbox: { effects: 'transaction' }, hold: { start: 'first' } }, variables)
+      assertAsDeployed({ inbox: { effects: 'transaction' }, hold: { from: { kind: 'here' } } }, variables)
     }, environment)
     expect(read.toSorted()).toEqual(Object.keys(environment).toSorted())
   })
