@@ -8,7 +8,7 @@ import { classicBus } from '../bus.js'
 import { type CustomEventBusAttributes, EXISTING_CUSTOM_BUS } from '../custom-bus.js'
 import { validateEncryptionKey } from '../encryption-key.js'
 import { functionOf } from '../function.js'
-import type { DefinedConsumerOptions } from '../monitoring/consumer-monitoring.js'
+import type { DefaultAlarms } from '../monitoring/consumer-monitoring.js'
 import { QUEUE_RETENTION } from '../queue.js'
 import { finalDuration } from '../synth/final-values.js'
 import {
@@ -49,6 +49,7 @@ import {
 } from './retry.js'
 import {
   type FilterProps,
+  type ListedEvent,
   type OriginOptions,
   type Selection,
   validateEvents,
@@ -85,13 +86,11 @@ export interface GivenConsumerProps extends GivenQueueProps {
 export interface ConsumerInput {
   readonly props: GivenConsumerProps & { readonly handler: IFunction }
   readonly traits: ConsumerTraits
-  /** Where its alarms come from. Not set if it has none until the app asks for them. */
-  readonly monitoredBy?: DefinedConsumerOptions
 }
 
 /** What the props cannot say. */
 export interface ConsumerTraits
-  extends Pick<Selection, 'listedEvents' | 'aggregateTypes' | 'handledTypes' | 'order'> {
+  extends Pick<Selection, 'listedEvents' | 'aggregateTypes' | 'handledTypes' | 'order' | 'guessedStart'> {
   /** The name that the function's definition must have. */
   readonly definitionName?: string
   /** Whether a write without a `TableName` goes to the user's table that holds the inbox, even with an outbox. */
@@ -100,6 +99,8 @@ export interface ConsumerTraits
   readonly fitsVisibility: boolean
   /** Whether it can have been deployed with 0.3.0, whose queues allowed more receives. */
   readonly keepsFormerReceives: boolean
+  /** Where its alarms come from. Not set if it has none until the app asks for them. */
+  readonly defaultAlarms?: DefaultAlarms
 }
 
 /** The traits of a consumer that has nothing but its props. */
@@ -113,7 +114,18 @@ const NO_TRAITS: ConsumerTraits = {
 
 /** The older form has no definition. `definition.ts` reads the other one. */
 export function olderFormInput(props: ConsumerInput['props']): ConsumerInput {
-  return { props, traits: { ...NO_TRAITS, listedEvents: props?.events ?? [], keepsFormerReceives: true } }
+  const listedEvents = Array.isArray(props?.events) ? props.events.map(listedEvent) : []
+  const fix =
+    "Use `start: 'first'` in the handler and replay any older events, or use `fifo` instead of `hold`."
+  const guessedStart = props?.hold === undefined ? undefined : { setting: 'hold', fix }
+  return { props, traits: { ...NO_TRAITS, listedEvents, guessedStart, keepsFormerReceives: true } }
+}
+
+/** The older form takes a name, or any object with a `type`. Only an event definition's `source` counts. */
+function listedEvent(event: TypedEvent | string): ListedEvent {
+  const { type, aggregateType, schema, source, shape, aggregateIdPath, upcast, transforms } = Object(event)
+  const ownSource = typeof source === 'string' && schema !== undefined ? source : undefined
+  return { type, aggregateType, schema, source: ownSource, shape, aggregateIdPath, upcast, transforms }
 }
 
 export const CONSUMER_PROP_TYPES: PropTypes = {

@@ -5,15 +5,13 @@ import { publishesToCustomBus } from '../bus.js'
 import { CustomEventBus } from '../custom-bus.js'
 import { seconds, type Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
-import type { HoldSettings } from './hold.js'
 import type { InboxSettings } from './inbox.js'
 import type { OriginOptions, Selection } from './rule.js'
 import { listPublishedSources } from './sources.js'
 
-interface SubscribedConsumer extends OriginOptions, Pick<Selection, 'order'> {
+interface SubscribedConsumer extends OriginOptions, Pick<Selection, 'guessedStart'> {
   readonly fifo: boolean
   readonly startFrom: string
-  readonly hold?: HoldSettings
   readonly inbox?: InboxSettings
 }
 
@@ -44,22 +42,16 @@ function commitOrderWarnings(
 
 function startFromWarnings({
   startFrom,
-  order,
-  hold,
+  guessedStart,
   inbox,
   customEventBus: bus,
 }: SubscribedConsumer): Warning[] {
   if (startFrom !== 'earliest') return []
   const warnings: Warning[] = []
-  if (order === 'fromHere')
+  if (guessedStart !== undefined)
     warnings.push({
       id: 'holdFromEarliest',
-      text: "With `startFrom: 'earliest'`, retained events arrive in any order, and `order: 'fromHere'` cannot tell which is the oldest. Use `order: 'fromFirst'` and replay any older events, or use `order: 'report'` with `fifo`.",
-    })
-  if (hold !== undefined && order === undefined)
-    warnings.push({
-      id: 'holdFromEarliest',
-      text: "With `startFrom: 'earliest'`, retained events arrive in any order, and `hold` cannot tell which is the oldest. Use `start: 'first'` in the handler and replay any older events, or use `fifo` instead of `hold`.",
+      text: `With \`startFrom: 'earliest'\`, retained events arrive in any order, and \`${guessedStart.setting}\` cannot tell which is the oldest. ${guessedStart.fix}`,
     })
   if (
     inbox !== undefined &&

@@ -6,14 +6,14 @@ import type { IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'
 import { addWarnings } from '../synth/validation.js'
-import type { Selection } from './rule.js'
+import type { ListedEvent, Selection } from './rule.js'
 
 /** Warns of each event that `filter.data` can never match, and notes those that it may miss. */
 export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }: Selection): void {
   if (filter?.data === undefined) return
   for (const event of listedEvents) {
-    const type = member(event, 'type')
-    if (member(event, 'upcast') !== undefined) {
+    const { type, upcast } = event
+    if (upcast !== undefined) {
       Annotations.of(consumer).addInfoV2(
         'serverless-outbox:filterBeforeUpcast',
         `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, or let the handler decide.`,
@@ -35,10 +35,10 @@ export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }:
 type FieldTest = (path: readonly string[]) => boolean
 
 /** The JSON Schema, if the schema's library can tell. Its output goes on the bus. https://standardschema.dev/json-schema */
-function schemaOf(event: unknown, side: 'input' | 'output'): unknown {
-  if (member(event, 'transforms') === 'consumer') return undefined
+function schemaOf({ schema, transforms }: ListedEvent, side: 'input' | 'output'): unknown {
+  if (transforms === 'consumer') return undefined
   try {
-    const { jsonSchema } = (member(event, 'schema') as StandardJSONSchemaV1)['~standard']
+    const { jsonSchema } = (schema as unknown as StandardJSONSchemaV1)['~standard']
     // With this option, zod describes the result of a transform as any value, instead of throwing.
     return jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
   } catch {

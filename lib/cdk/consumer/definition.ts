@@ -36,16 +36,17 @@ export function definitionInput(consumer: Construct, definition: unknown, untype
     inbox: effects === 'repeatable' ? undefined : { ...given.inbox, effects },
     hold: orderedAggregateType(definition) === undefined ? undefined : { ...given.hold },
   }
-  return {
-    props: { ...props, retry: fittedRetry(consumer, props) },
-    traits: traitsOf(definition, given),
-    monitoredBy: given,
-  }
+  return { props: { ...props, retry: fittedRetry(consumer, props) }, traits: traitsOf(definition, given) }
+}
+
+const FROM_HERE = {
+  setting: "order: 'fromHere'",
+  fix: "Use `order: 'fromFirst'` and replay any older events, or use `order: 'report'` with `fifo`.",
 }
 
 function traitsOf(
   { name, events, order, takesOtherTypes }: ConsumerDefinition,
-  { inbox, visibilityTimeout, queue }: GivenConsumerProps,
+  { inbox, visibilityTimeout, queue, outbox, monitoring }: DefinedOutboxConsumerProps,
 ): ConsumerTraits {
   return {
     definitionName: name,
@@ -53,9 +54,11 @@ function traitsOf(
     aggregateTypes: events.map(({ aggregateType }) => aggregateType),
     handledTypes: takesOtherTypes ? '*' : events.map(({ type }) => type),
     order,
+    guessedStart: order === 'fromHere' ? FROM_HERE : undefined,
     writesToInboxTable: member(inbox, 'table') !== undefined,
     fitsVisibility: (visibilityTimeout ?? queue) === undefined,
     keepsFormerReceives: false,
+    defaultAlarms: { outbox, monitoring },
   }
 }
 

@@ -20,7 +20,7 @@ import { grantPauseConsumer } from '../grants/pausers.js'
 import { grantVerifyConsumer } from '../grants/verifiers.js'
 import { variablesWarnings } from '../limits/variables.js'
 import type { ConsumerAlarms } from '../monitoring/alarms.js'
-import { monitorDefinedConsumer } from '../monitoring/consumer-monitoring.js'
+import { monitorByDefault } from '../monitoring/consumer-monitoring.js'
 import { type ConsumerPace, consumerPace, validatePace } from '../monitoring/consumer-pace.js'
 import { ConsumerMetrics } from '../monitoring/metrics.js'
 import type { ConsumerRetries } from '../monitoring/monitoring-props.js'
@@ -143,7 +143,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     second?: DefinedOutboxConsumerProps,
   ) {
     super(scope, id)
-    const { props, traits, monitoredBy } =
+    const { props, traits } =
       isConsumerDefinition(first) || second !== undefined
         ? definitionInput(this, first, second)
         : olderFormInput(first)
@@ -250,7 +250,7 @@ export class OutboxConsumer extends ConsumerMetrics {
     acknowledgeFindings(this)
     addWarnings(this, importedKeyWarnings(settings.encryptionKey))
     this.node.addValidation({ validate: () => validateUniqueInboxName(this, this.#allConsumers()) })
-    if (monitoredBy !== undefined) this.ownAlarms = monitorDefinedConsumer(this, monitoredBy)
+    if (traits.defaultAlarms !== undefined) this.ownAlarms = monitorByDefault(this, traits.defaultAlarms)
   }
 
   /**

@@ -142,7 +142,7 @@ function mismatchOf(
   const pattern = finalProperty(rule, 'eventPattern')
   const source = sources.find((each) => excludes(member(pattern, 'source'), each))
   if (source !== undefined) return `does not match the source \`${source}\``
-  const listed = eventTypes ?? listedEvents.map((event) => String(member(event, 'type')))
+  const listed = eventTypes ?? listedEvents.map(({ type }) => String(type))
   const missing = listed.find((type) => excludes(member(pattern, 'detail-type'), type))
   if (missing !== undefined) return `does not match the type \`${missing}\``
   const matched = ['detail', 'metadata', 'aggregateType'].reduce(member, pattern)

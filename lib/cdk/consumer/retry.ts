@@ -200,8 +200,8 @@ function longestLife(
     hold === undefined ? 0 : Math.ceil(usualHoldWait(seconds(hold.retryAfter), seconds(hold.deadline), true)),
   )
   const oneTry = Math.max(crash, seconds(retry.backoffCap))
-  // Only a held event's checks are further apart, and they end at its deadline. Some settings of 0.3.0 need that closer
-  // count. A definition does without it, because its defaults are chosen by this sum, and must not change.
+  // Only a held event's checks are further apart, and they end at its deadline. Some former receives fit only with that
+  // closer count. Other queues do without it, because their defaults are chosen by this sum, and must not change.
   const checks =
     hold === undefined || formerReceiveCount === undefined
       ? maxReceiveCount

@@ -10,7 +10,7 @@ import {
 } from 'aws-cdk-lib/aws-events'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
-import type { ConsumerOrder } from '../../consumer/setup/define-consumer.js'
+import type { ConsumerDefinition, ConsumerOrder } from '../../consumer/setup/define-consumer.js'
 import { PART, routeDescription } from '../../deployed-names.js'
 import { DETAIL_TYPE_MAX_CHARACTERS } from '../../limits.js'
 import type { Subscribed } from '../../subscribed-variable.js'
@@ -123,6 +123,8 @@ const BY_AGGREGATE = {
   sqsParameters: { messageGroupId: '$.detail.metadata.aggregateId' },
 }
 
+export type ListedEvent = Partial<ConsumerDefinition['events'][number]>
+
 /** Which events a consumer receives. */
 export interface Selection {
   readonly sources: readonly string[]
@@ -133,13 +135,15 @@ export interface Selection {
   readonly filter?: FilterProps
   readonly replays: boolean
   /** The events that the consumer names, for checks. An ordered consumer has them although `eventTypes` is not set. */
-  readonly listedEvents: readonly unknown[]
+  readonly listedEvents: readonly ListedEvent[]
   /** The aggregate types that the consumer's handlers insist on. */
   readonly aggregateTypes: readonly string[]
   /** The types that have a handler, or `*` for all. Not set if only the function knows them. */
   readonly handledTypes?: Subscribed['handledTypes']
   /** Not set if the events are unordered, or if only the function knows where an aggregate starts. */
   readonly order?: ConsumerOrder
+  /** The setting that may start an aggregate at whichever event arrives first, and what to use instead. */
+  readonly guessedStart?: { readonly setting: string; readonly fix: string }
 }
 
 /** What the consumer's rule or subscriber matches. */

@@ -3,10 +3,8 @@
 
 import type { IConstruct } from 'constructs'
 import { waits } from '../../consumer/setup/define-consumer.js'
-import { member } from '../synth/final-values.js'
 import type { Warning } from '../synth/validation.js'
 import type { OriginOptions, Selection } from './rule.js'
-import { readEventSource } from './sources.js'
 
 interface ShapedEvent {
   readonly sources: readonly string[]
@@ -24,15 +22,12 @@ interface RuleOptions extends Selection, OriginOptions {
 
 function shapedEvents({ sources, listedEvents }: Selection): ShapedEvent[] {
   return listedEvents
-    .filter((event) => ['flat', 'bare'].includes(String(member(event, 'shape'))))
-    .map((event) => {
-      const source = readEventSource(event)
-      return {
-        sources: source === undefined ? sources : [source],
-        type: member(event, 'type'),
-        aggregateType: member(event, 'aggregateType'),
-      }
-    })
+    .filter(({ shape }) => shape === 'flat' || shape === 'bare')
+    .map(({ source, type, aggregateType }) => ({
+      sources: source === undefined ? sources : [source],
+      type,
+      aggregateType,
+    }))
 }
 
 export function validateShapes(props: OwnRule, settings: RuleOptions): string[] {
@@ -61,7 +56,7 @@ export function validateShapes(props: OwnRule, settings: RuleOptions): string[] 
 /** `aggregateIdPath` lets a handler read plain events, but the construct's rule may keep them from arriving. */
 export function plainEventWarnings({ rule }: OwnRule, settings: RuleOptions): Warning[] {
   const { listedEvents, filter, allEventsOf, fifo, eventBus } = settings
-  const event = listedEvents.find((each) => member(each, 'aggregateIdPath') !== undefined)
+  const event = listedEvents.find(({ aggregateIdPath }) => aggregateIdPath !== undefined)
   if (event === undefined || rule !== undefined) return []
   const obstacles: readonly (readonly [boolean, string])[] = [
     [filter !== undefined, '`filter` finds no `detail.metadata` or `detail.data` in it'],
@@ -71,7 +66,7 @@ export function plainEventWarnings({ rule }: OwnRule, settings: RuleOptions): Wa
     ],
     // On a custom bus, a bare event from an outbox has a message group.
     [
-      fifo && member(event, 'shape') !== 'bare',
+      fifo && event.shape !== 'bare',
       '`fifo` finds no message group for it, so it goes to the undelivered queue',
     ],
   ]
@@ -81,7 +76,7 @@ export function plainEventWarnings({ rule }: OwnRule, settings: RuleOptions): Wa
   return [
     {
       id: 'missesPlainEvents',
-      text: `This consumer does not get \`${member(event, 'type')}\` if it is sent without an outbox: ${obstacle}. Leave that setting out${alternative}. If only outboxes send the event, acknowledge this warning.`,
+      text: `This consumer does not get \`${event.type}\` if it is sent without an outbox: ${obstacle}. Leave that setting out${alternative}. If only outboxes send the event, acknowledge this warning.`,
     },
   ]
 }

@@ -4,7 +4,7 @@ import { Token } from 'aws-cdk-lib'
 import { CfnEventBus } from 'aws-cdk-lib/aws-events'
 import { RESERVED_SOURCE } from '../../limits.js'
 import { validateSource } from '../sources.js'
-import { finalProperty, member } from '../synth/final-values.js'
+import { finalProperty } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import type { Warning } from '../synth/validation.js'
 import type { EventOrigin } from './consumer-props.js'
@@ -30,15 +30,9 @@ export function chooseSources(
 ): string[] {
   if (props.sources) return [...new Set(props.sources)]
   const defaultSource = props.source ?? props.outbox?.source
-  const sources = listedEvents.map((event) => readEventSource(event) ?? defaultSource)
+  const sources = listedEvents.map(({ source }) => source ?? defaultSource)
   if (handledTypes === '*' || listedEvents.length === 0) sources.unshift(defaultSource)
   return sources.every((source) => source !== undefined) ? [...new Set(sources)] : []
-}
-
-/** The older form takes any object with a `type`. Only an event definition's `source` counts. */
-export function readEventSource(event: unknown): string | undefined {
-  const source = member(event, 'source')
-  return typeof source === 'string' && member(event, 'schema') !== undefined ? source : undefined
 }
 
 export function listPublishedSources(outbox: Partial<EventOrigin> | undefined): readonly string[] {
@@ -65,10 +59,10 @@ function validateNamedSources(props: SourceProps, { sources, listedEvents }: Sou
   const isMissing = (source: string | undefined): boolean =>
     source !== undefined && !Token.isUnresolved(source) && !sources.includes(source)
   const errors = listedEvents
-    .filter((event) => isMissing(readEventSource(event)))
+    .filter(({ source }) => isMissing(source))
     .map(
-      (event) =>
-        `Expected \`sources\` to include \`${readEventSource(event)}\`, the source of \`${member(event, 'type')}\`. Add it: \`sources\` is the whole list.`,
+      ({ source, type }) =>
+        `Expected \`sources\` to include \`${source}\`, the source of \`${type}\`. Add it: \`sources\` is the whole list.`,
     )
   if (isMissing(props.source))
     errors.push(

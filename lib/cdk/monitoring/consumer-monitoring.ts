@@ -15,7 +15,7 @@ import {
   validateAlarmProps,
 } from './monitoring-props.js'
 import { retryAlarms } from './retry-alarms.js'
-import { noteDefinition, reportSilentAlarms } from './silent-alarms.js'
+import { promiseAlarms, reportSilentAlarms } from './silent-alarms.js'
 
 /** An alarm's name has at most 255 characters. This leaves room for the suffix that follows the owner's name. */
 const OWNER_MAX_CHARACTERS = 200
@@ -67,7 +67,7 @@ interface MonitoringOutbox extends OutboxMetrics {
   readonly monitoring?: { monitorConsumer(consumer: MonitoredConsumer): unknown }
 }
 
-export interface DefinedConsumerOptions {
+export interface DefaultAlarms {
   readonly outbox?: object
   readonly monitoring?: ConsumerMonitoringProps | false
 }
@@ -77,14 +77,14 @@ export interface DefinedConsumerOptions {
  *
  * @throws OutboxError INVALID_CONFIGURATION for an invalid `monitoring`
  */
-export function monitorDefinedConsumer(
+export function monitorByDefault(
   consumer: MonitoredConsumer,
-  { outbox: origin, monitoring }: DefinedConsumerOptions,
+  { outbox: origin, monitoring }: DefaultAlarms,
 ): ConsumerAlarms | undefined {
   // Any object with a bus and a source can be the origin, but only an outbox has monitoring.
   const outbox: MonitoringOutbox | undefined = origin instanceof OutboxMetrics ? origin : undefined
   assertMonitoring(consumer, outbox, monitoring)
-  noteDefinition(consumer)
+  promiseAlarms(consumer)
   if (outbox === undefined && monitoring !== false) return createOwnAlarms(consumer, monitoring ?? {})
   if (outbox?.monitoring === undefined) warnOfMissingAlarms(outbox ?? consumer, consumer)
   else outbox.monitoring.monitorConsumer(consumer)

@@ -10,10 +10,11 @@ import { addWarnings } from '../synth/validation.js'
 
 const ID = 'alarmsNotifyNobody'
 
-const appsWithDefinitions = new WeakSet<IConstruct>()
+const appsWithPromise = new WeakSet<IConstruct>()
 
-export function noteDefinition(consumer: IConstruct): void {
-  appsWithDefinitions.add(consumer.node.root)
+/** For a consumer whose guarantee includes its alarms. */
+export function promiseAlarms(consumer: IConstruct): void {
+  appsWithPromise.add(consumer.node.root)
 }
 
 interface WatchedAlarms {
@@ -26,8 +27,8 @@ interface WatchedAlarms {
 /**
  * Reports the dead-letter alarms that notify nobody. They carry the guarantee, and the other alarms are the app's choice.
  *
- * It is a warning if the app uses a definition, whose guarantee includes the alarms. Otherwise it is a note, because a
- * warning would fail `cdk synth --strict` for apps that passed before.
+ * It is a warning if any consumer of the app promises alarms. Otherwise it is a note, because a warning would fail
+ * `cdk synth --strict` for apps that passed before.
  */
 export function reportSilentAlarms(construct: IConstruct, watched: () => WatchedAlarms): void {
   construct.node.addValidation({
@@ -38,7 +39,7 @@ export function reportSilentAlarms(construct: IConstruct, watched: () => Watched
         .map(({ owner }) => owner)
       if (silent.length === 0) return []
       const text = `The dead-letter alarms of ${silent.join(', ')} notify nobody, because none has an enabled action. Events could become dead letters unnoticed. Pass an SNS topic that you subscribe to: \`${fix}\`. If you watch the alarms in another way, acknowledge this.`
-      if (appsWithDefinitions.has(construct.node.root)) addWarnings(construct, [{ id: ID, text }])
+      if (appsWithPromise.has(construct.node.root)) addWarnings(construct, [{ id: ID, text }])
       else Annotations.of(construct).addInfoV2(`serverless-outbox:${ID}`, text)
       return []
     },
