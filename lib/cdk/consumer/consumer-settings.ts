@@ -185,11 +185,12 @@ export function consumerSettings(
   const queue = queueSettings(props, timeout ?? handlerFunction?.timeout)
   const retry = consumerRetrySettings(props.retry)
   const hold =
-    props.hold === undefined ? undefined : holdSettings(props.hold, { ...queue, retry }, props.outbox)
-  const tries = { ...queue, hold, retry, maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold, retry) }
+    props.hold === undefined ? undefined : holdSettings(props.hold, { retry, ...queue }, props.outbox)
+  // Synth calls this hundreds of times, and V8 is slow to extend an object that begins with a spread.
+  const tries = { hold, retry, maxReceiveCount: props.maxReceiveCount ?? receiveCount(hold, retry), ...queue }
   return {
-    ...traits,
     name: props.consumerName ?? id,
+    ...traits,
     handlerFunction,
     eventBus: props.eventBus ?? (props.outbox && classicBus(props.outbox)),
     customEventBus: props.customEventBus ?? props.outbox?.customEventBus,

@@ -3,8 +3,9 @@
 
 import { CfnResource, Stack } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
-import { beforeTemplate, renderResource } from './cdk-internals.js'
+import { beforeTemplate, renderResource, type Template } from './cdk-internals.js'
 import { member } from './final-values.js'
+import { once } from './finished-app.js'
 
 type Pair = readonly [later: IConstruct, earlier: IConstruct]
 
@@ -28,13 +29,16 @@ function addDependencies(stack: Stack, pairs: readonly Pair[]): void {
     .findAll()
     .filter((construct) => CfnResource.isCfnResource(construct))
     .filter((resource) => resource.stack === stack)
-  const needsOf = directNeeds(stack, resources)
+  // What is rendered is kept for this call only. The call adds nothing but dependencies, which `needsOf` follows.
+  const render = once(renderResource)
+  const needsOf = directNeeds(stack, resources, render)
   for (const pair of pairs) {
     const [later, earlier] = pair.map(({ node: { defaultChild } }) =>
       resources.find((one) => one === defaultChild),
     )
     if (later === undefined || earlier === undefined) continue
-    if (![undefined, conditionOf(later)].includes(conditionOf(earlier))) continue
+    const condition = conditionOf(render(earlier))
+    if (condition !== undefined && condition !== conditionOf(render(later))) continue
     const reached = new Set([earlier])
     // The loop also visits what it adds.
     for (const resource of reached) for (const next of needsOf(resource)) reached.add(next)
@@ -47,24 +51,21 @@ function addDependencies(stack: Stack, pairs: readonly Pair[]): void {
 }
 
 /** A resource must not wait for one that a condition may leave out. This also sees a condition from a raw override. */
-function conditionOf(resource: CfnResource): unknown {
-  return member(Object.values(renderResource(resource).Resources)[0], 'Condition')
+function conditionOf({ Resources }: Template): unknown {
+  return member(Object.values(Resources)[0], 'Condition')
 }
 
 /** Any mention of a logical ID counts, which covers references, `DependsOn`, `Fn::Sub` and raw overrides. */
 function directNeeds(
   stack: Stack,
   resources: readonly CfnResource[],
+  render: (resource: CfnResource) => Template,
 ): (resource: CfnResource) => CfnResource[] {
   const byId = new Map<string, CfnResource>(resources.map((one) => [stack.resolve(one.logicalId), one]))
-  const known = new Map<CfnResource, CfnResource[]>()
-  return (resource) => {
-    const needs =
-      known.get(resource) ??
-      JSON.stringify(renderResource(resource))
-        .split(/\W+/)
-        .flatMap((word) => byId.get(word) ?? [])
-    known.set(resource, needs)
-    return needs
-  }
+  return once((resource: CfnResource) =>
+    JSON.stringify(render(resource))
+      .split(/\W+/)
+      .map((word) => byId.get(word))
+      .filter((one) => one !== undefined),
+  )
 }
