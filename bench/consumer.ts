@@ -16,16 +16,19 @@ const HANDLERS: Readonly<Record<string, string>> = {
   Powertools: 'powertools-consumer',
 }
 const NAMES = Object.keys(HANDLERS)
+/** These also get the batch of a quiet queue. */
+const WITH_ONE_MESSAGE = ['createConsumer', BASELINE]
 const entryOf = (name: string): string => `bench/handlers/${HANDLERS[name]}.ts`
 
 /** Batches per round. */
 const INVOCATIONS = 20
+const SINGLE_INVOCATIONS = 50
 const STARTS = 15
 
 type Start = (name: string) => Promise<FunctionProcess>
 type Times = Readonly<Record<string, readonly number[]>>
 
-/** Compares ways to skip duplicates, for a batch of ten new events that each write one item. */
+/** Compares ways to skip duplicates, for batches of ten new events and of one. Each event writes one item. */
 export async function consumer({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   // The stub remembers nothing, so every event is new.
   const services = await startServices({ dynamodb: stubTable([]) })
@@ -46,13 +49,31 @@ export async function consumer({ bundler, log, isTiny }: BenchRun): Promise<read
       counts.push(figure(`${name}: calls`, calls), figure(`${name}: bundle`, size / 1_024, 'KiB'))
     }
     const warm = await measureCpu(workloads, { isTiny })
+    log('Handling batches of one …')
+    const single = await withOneMessage(workloads, isTiny)
     log('Starting the consumers …')
     const cold = await coldStarts(start, batch, isTiny ? 1 : STARTS)
-    return [...counts, ...compare('CPU', warm), ...compare('cold start', cold)]
+    return [
+      ...counts,
+      ...compare('CPU', warm),
+      ...compare('CPU for one message', single),
+      ...compare('cold start', cold),
+    ]
   } finally {
     await Promise.all(Object.values(workloads).map(({ fn }) => fn.stop()))
     await services.stop()
   }
+}
+
+/** Uses the processes that are already running, so their CPU profiles end up showing these batches. */
+async function withOneMessage(running: Readonly<Record<string, Workload>>, isTiny: boolean): Promise<Times> {
+  const workloads: Record<string, Workload> = {}
+  for (const [name, { fn }] of Object.entries(running)) {
+    if (!WITH_ONE_MESSAGE.includes(name)) continue
+    await fn.load([orderBatch(1)])
+    workloads[name] = { fn, invocations: SINGLE_INVOCATIONS, events: 1 }
+  }
+  return measureCpu(workloads, { isTiny })
 }
 
 /** The CPU time from the start of a process to the end of its first batch. The handlers take turns. Milliseconds. */

@@ -15,10 +15,11 @@ import { chunk } from '../lib/util/collections.js'
 import { seededRandom } from '../local/cloud/time/seeded-random.js'
 import { handlerBundle } from '../scripts/handler-bundle.js'
 import { counted, counter } from './handlers/counter.js'
-import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
+import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 
 const EVENTS = 1_000
 const SEED = 1
+const RUNS = 3
 /** Milliseconds. */
 const POLL_INTERVAL = 200
 const TIME_LIMIT = 600_000
@@ -34,13 +35,17 @@ export async function hold({ log, isTiny }: BenchRun): Promise<readonly Figure[]
   const folder = await mkdtemp(join(tmpdir(), 'outbox-bench-hold-'))
   try {
     const assembly = await synthesise(folder)
-    log(`Handling ${versions.length} events of one aggregate in order, and then shuffled …`)
-    const inOrder = await eventsPerSecond(assembly, versions)
-    const shuffled = await eventsPerSecond(assembly, shuffledVersions)
+    const inOrder: number[] = []
+    const shuffled: number[] = []
+    for (let run = 0; run < (isTiny ? 1 : RUNS); run += 1) {
+      log(`Handling ${versions.length} events of one aggregate in order, and then shuffled …`)
+      inOrder.push(await eventsPerSecond(assembly, versions))
+      shuffled.push(await eventsPerSecond(assembly, shuffledVersions))
+    }
     return [
-      figure('in order', inOrder, 'events/s'),
-      figure('shuffled', shuffled, 'events/s'),
-      figure('shuffled / in order', shuffled / inOrder, '×'),
+      figure('in order', median(inOrder), 'events/s'),
+      figure('shuffled', median(shuffled), 'events/s'),
+      figure('shuffled / in order', ratio(shuffled, inOrder), '×'),
     ]
   } finally {
     await rm(folder, { recursive: true })

@@ -87,7 +87,7 @@ async function measure(
   functions: readonly FunctionProcess[],
   batches: number,
 ): Promise<Figure[]> {
-  const waiting = Array.from({ length: batches }, orderBatch)
+  const waiting = Array.from({ length: batches }, () => orderBatch())
   const before = await readTotal(cloud)
   let transactions = 0
   let failed = 0

@@ -5,8 +5,8 @@ import { orderPlaced } from '../handlers/order-placed.js'
 export const BATCH_MESSAGES = 10
 
 /** Builds an SQS batch whose events are each of another order. */
-export function orderBatch(): unknown {
-  const events = Array.from({ length: BATCH_MESSAGES }, (_, index) =>
+export function orderBatch(messages: number = BATCH_MESSAGES): unknown {
+  const events = Array.from({ length: messages }, (_, index) =>
     orderPlaced.create({
       aggregateId: `order-${index}`,
       aggregateVersion: 1,
