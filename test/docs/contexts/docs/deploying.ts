@@ -8,6 +8,7 @@ export { Role } from 'aws-cdk-lib/aws-iam'
 export { Runtime } from 'aws-cdk-lib/aws-lambda'
 export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 export { shipping } from './guide/08-deploy.js'
+export { topic } from './operations.js'
 export declare const outbox: TransactionalOutbox
 export declare const ordersRoleArn: string
 export declare const pipeline: CodePipeline
