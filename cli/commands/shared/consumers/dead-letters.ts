@@ -178,7 +178,8 @@ export class DeadLetters {
       return 'putBack'
     }
     // Afterwards, SQS may go on counting the messages that this look has read.
-    const wasInFlight = isFifo && this.bucket !== undefined && (await this.#hasInFlight())
+    const needsCount = this.bucket !== undefined && (search.ids?.length ?? 0) > 0
+    const wasInFlight = needsCount && (await this.#hasInFlight())
     try {
       const { isCut } = await browseQueue(this.clients, { ...this.#browsing(), visit, isDone })
       const comparison = await compareWithCount(this.clients, { url, isFifo, seen: queued.size })
@@ -193,7 +194,8 @@ export class DeadLetters {
       const isLagging = !isCut && comparison.isLagging
       const found = {
         queued,
-        mayHideAny: unseen > 0 && (!isFifo || queued.size === 0 || isCut || wasInFlight),
+        // A long queue and a FIFO group always have unseen messages.
+        mayHideAny: unseen > 0 && (isCut || (isFifo && queued.size > 0) ? wasInFlight : true),
         hasEnough: hasEnough(),
         unseen,
         counted,

@@ -77,6 +77,14 @@ describe.each(['drop', 'redrive'])('%s with the ID of a letter in the bucket', (
     expect(await run('b2')).toMatchObject(SKIPPED)
   })
 
+  it('removes it beside a queue that is too long to read, unless a message is hidden', async () => {
+    const setUpLong = () => setUp(longGroup(), [dead('b1')], { isFifo: false }, { maxRead: 10 })
+    expect((await setUpLong().run('b1')).out).not.toMatch(/skipped +\S+ +the queue may/)
+    const { run, lagCount } = setUpLong()
+    lagCount(24, 1)
+    expect(await run('b1')).toMatchObject(SKIPPED)
+  })
+
   it('leaves it if the queue cannot be read', async () => {
     const { run, sqs } = setUp([], [dead('b1')])
     sqs.on(ReceiveMessageCommand, { QueueUrl: 'dead' }).rejects(new Error('throttled'))
