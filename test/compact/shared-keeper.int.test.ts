@@ -35,7 +35,7 @@ async function letSqsGiveUp({ cloud, sqs, publish }: Shop, count: number): Promi
 async function expectOneEffectEach(shop: Shop, names: readonly ConsumerName[], ids: readonly string[]) {
   for (const name of names) {
     expect(await shop.listed(name), name).toEqual(ids.toSorted())
-    const { code, out, error } = await shop.run(`redrive --consumer ${name} --all --yes`)
+    const { code, out, error } = await shop.run(`redrive --consumer ${name} --all --include-old --yes`)
     expect(code, `${out}\n${error}`).toBe(0)
   }
   await shop.cloud.clock.advance('5m')
