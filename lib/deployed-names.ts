@@ -13,6 +13,7 @@ export const PART = {
   redriveQueue: 'RedriveQueue',
   busDeadLetterQueue: 'EventBusDeadLetterQueue',
   deadLetterQueue: 'DeadLetterQueue',
+  sharedKeeper: 'DeadLetterKeeper',
   deadLetterBucket: 'DeadLetterBucket',
   queue: 'Queue',
   undeliveredQueue: 'UndeliveredQueue',

@@ -3,6 +3,7 @@
 import { Duration, Stack } from 'aws-cdk-lib'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { Construct } from 'constructs'
+import { PART } from '../../deployed-names.js'
 import { ENVIRONMENT, EVERY_QUEUE, type SharedKeeperInput } from '../../environment.js'
 import { grantLogsKey } from '../encryption-key.js'
 import { type CommonFunctionOptions, functionSettings, outboxFunction } from '../function.js'
@@ -55,7 +56,7 @@ export function joinSharedKeeper(consumer: Construct, work: KeeperWork): KeeperF
 
 /** It is outside every consumer, so that one consumer can depend on another without a cycle. */
 function createSharedKeeper(stack: Stack, first: KeeperWork): SharedKeeper {
-  const scope = new Construct(stack, 'DeadLetterKeeper')
+  const scope = new Construct(stack, PART.sharedKeeper)
   const consumers: SharedKeeper['consumers'] = []
   const work = { ...first, variables: { [ENVIRONMENT.keeperQueueName]: EVERY_QUEUE } }
   const keeperFunction = scheduledKeeper(scope, "this stack's consumers", work, { consumers })

@@ -11,15 +11,13 @@ export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, '
   name: 'firing alarms',
   run: async ({ outbox, options, alarms, consumers }) => {
     // The check `consumers` says why they cannot be listed.
-    const { routes = [], read = [] } = (await consumers().catch(() => undefined)) ?? {}
+    const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
     const firing = (await alarms()).firing({
       name: outbox && monitoredName(outbox),
       stacks: [outbox?.stack, options.stack].flatMap((stack) => stack ?? []),
-      queueNames: [
-        ...routes.flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns]),
-        // The alarm of a shared keeper watches no other queue.
-        ...read.flatMap(({ consumer }) => consumer?.deadLetterQueueUrl ?? []),
-      ].map(queueName),
+      queueNames: routes
+        .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])
+        .map(queueName),
     })
     return firing.map(({ name, description }) => {
       const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)

@@ -2,6 +2,7 @@
 
 import { type CompositeAlarm, DescribeAlarmsCommand, type MetricAlarm } from '@aws-sdk/client-cloudwatch'
 import { paginate } from '../../../../lib/aws/paginate.js'
+import { PART } from '../../../../lib/deployed-names.js'
 import { CliError } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 
@@ -126,8 +127,16 @@ export class Alarms {
       ...(name === undefined ? [] : [name]),
       ...this.#metric.filter(isOurs).flatMap((alarm) => ownerOf(alarm) ?? []),
     ])
+    // A name begins with its stack's, and a shared keeper may serve any consumer of that stack.
+    const isTheirKeeper = (owner = ''): boolean => {
+      const [stack, hash] = owner.split(`-${PART.sharedKeeper}-`)
+      return hash !== undefined && [...owners].some((other) => other?.startsWith(`${stack}-`))
+    }
     return this.#metric
-      .filter((alarm) => alarm.StateValue === 'ALARM' && owners.has(ownerOf(alarm)))
+      .filter(
+        (alarm) =>
+          alarm.StateValue === 'ALARM' && (owners.has(ownerOf(alarm)) || isTheirKeeper(ownerOf(alarm))),
+      )
       .map(({ AlarmName = '', AlarmDescription = '' }) => ({
         name: AlarmName,
         description: AlarmDescription,

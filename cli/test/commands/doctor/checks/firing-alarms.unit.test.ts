@@ -56,3 +56,18 @@ it('repeats --profile in the command that reads the log', async () => {
   const answers = await withCommandTarget({ profile: 'live' }, () => firingAlarms.run(context as never))
   expect(answers).toMatchObject([{ mend: expect.stringContaining('`aws logs tail L --profile live`') }])
 })
+
+it("warns about the keeper of a consumer's stack, even if its alarm names another outbox", async () => {
+  const all = ['Shop', 'Bank'].map((stack) =>
+    alarm(`${stack}-DeadLetterKeeper-0A1B2C3D`, 'keeper-failing', `doctor --stack ${stack} --outbox Loans`),
+  )
+  const context = {
+    outbox: { name: 'Shop-Orders-4E5F6A7B', stack: 'Shop', environment: {} },
+    options: {},
+    alarms: async () => new Alarms(all, []),
+    consumers: async () => ({ routes: [] }),
+  }
+  expect(await firingAlarms.run(context as unknown as DoctorContext)).toMatchObject([
+    { what: expect.stringContaining('Shop-DeadLetterKeeper') },
+  ])
+})
