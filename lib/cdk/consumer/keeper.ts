@@ -1,9 +1,9 @@
-import { type Duration, Stack } from 'aws-cdk-lib'
+import { type CfnResource, type Duration, Stack } from 'aws-cdk-lib'
 import { Grant, type IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IKey } from 'aws-cdk-lib/aws-kms'
 import { Bucket, type IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
-import { Construct } from 'constructs'
+import { Construct, type IConstruct } from 'constructs'
 import { PART } from '../../deployed-names.js'
 import { ENVIRONMENT } from '../../environment.js'
 import { KEPT_PREFIX } from '../../store/layout.js'
@@ -52,6 +52,7 @@ export function addKeeper(consumer: Construct, options: KeeperOptions): Keeper {
   // A redrive policy fails every run, so it would hold the shared keeper's alarm on.
   const isShared = compact && finalProperty(deadLetterQueue, 'redrivePolicy') === undefined
   const { keeperFunction, setVariable } = (isShared ? joinSharedKeeper : createOwnKeeper)(consumer, work)
+  if (isShared) consumer.node.addValidation({ validate: () => validateCondition(bucket, keeperFunction) })
   grantKeeper(keeperFunction, bucket, options)
   acknowledgeObjects(
     keeperFunction.node.scope ?? consumer,
@@ -59,6 +60,18 @@ export function addKeeper(consumer: Construct, options: KeeperOptions): Keeper {
     bucket.arnForObjects(`${KEPT_PREFIX}*`),
   )
   return { bucket, keeperFunction, isShared, setVariable }
+}
+
+/** CloudFormation would reject the whole stack while the condition is false, because the keeper refers to the bucket. */
+function validateCondition(bucket: IBucket, keeperFunction: IConstruct): string[] {
+  const [own, ofKeeper] = [bucket, keeperFunction].map(
+    ({ node }) => (node.defaultChild as CfnResource).cfnOptions.condition,
+  )
+  return own === undefined || own === ofKeeper
+    ? []
+    : [
+        "Expected no condition on a compact consumer, because the stack's keeper always refers to it. Set `compact: false` on this consumer.",
+      ]
 }
 
 /** The outbox's VPC, if they are in the same stack. From another stack it could need exports, which would lock that stack. */
