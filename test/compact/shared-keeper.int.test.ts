@@ -1,4 +1,4 @@
-import { UpdateEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lambda'
+import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { ReceiveMessageCommand, SendMessageBatchCommand } from '@aws-sdk/client-sqs'
 import { expect, it, vi } from 'vitest'
 import { MAX_LEFT_IN_QUEUE } from '../../lib/dead-letter/keeper.js'
@@ -47,7 +47,12 @@ it('keeps dead letters for 60 days, also those that SQS made, and each has one e
   const names = ['Mail', 'Feed', 'Ledger'] as const
   const release = { compact: true, isSlow: true }
   const shop = await setUpShop(names, release)
-  const ids = [...(await letSqsGiveUp(shop, 10)), ...(await shop.publish(IS_LONG ? 990 : 5))]
+  const ids = await letSqsGiveUp(shop, 10)
+  // In parts, because the local cloud must come to rest within a minute of each step.
+  for (const count of IS_LONG ? Array(10).fill(99) : [5]) {
+    ids.push(...(await shop.publish(count)))
+    await shop.cloud.clock.advance('2d')
+  }
   await shop.cloud.clock.advance('60d')
   for (const name of names) expect(await shop.kept(name), name).toBe(ids.length)
   await shop.deploy({ ...release, isFixed: true })
