@@ -1,5 +1,6 @@
-import { App, Duration, NestedStack, Stack } from 'aws-cdk-lib'
+import { App, CfnCondition, CfnResource, Duration, Fn, NestedStack, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
+import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
@@ -128,7 +129,12 @@ describe('the prop', () => {
     const compact = setUp()
     compact.add('Large', { compact: false })
     expect(keepersIn(compact.template())).toEqual(['OutboxLargeKeeper'])
-    expect(alarmsIn(compact.template(), 'Large')).toHaveLength(6)
+    expect(alarmsIn(compact.template(), 'Large')).toEqual([
+      ...FOUR,
+      'consumer-failing',
+      'consumer-crashing',
+      'keeper-failing',
+    ])
 
     const large = setUp(() => ({ compact: undefined }))
     large.add('Small', { compact: true })
@@ -233,24 +239,31 @@ describe('the shared keeper', () => {
     ])
   })
 
-  it("has one alarm, which notifies up to five of its consumers' topics, and which a loop sees once", () => {
-    const { stack, outbox, template } = setUp()
-    const alarms = Array.from({ length: 7 }, (_, place) => {
-      const [name, monitoring] = [
-        `C${place}`,
-        place === 0 ? {} : { topic: new Topic(stack, `Topic${place}`) },
-      ]
-      const props = { eventBus: outbox.eventBus, source: 'orders', compact: true, monitoring }
-      return new OutboxConsumer(stack, name, definition(name), {
-        ...props,
-        handler: handlerFunction(stack, `${name}Fn`),
-      }).ownAlarms
-    })
-    expect(new Set(alarms.map((each) => each?.keeperFailing)).size).toBe(1)
-    expect(alarms.filter((each) => Object.keys(each ?? {}).includes('keeperFailing'))).toHaveLength(1)
-    expect(
-      resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties['AlarmActions'],
-    ).toHaveLength(5)
+  it("has one alarm, which takes each consumer's actions once, and warns above five", () => {
+    const { stack, outbox, add, template } = setUp()
+    const teams = Array.from({ length: 5 }, (_, place) => new Topic(stack, `Team${place}`))
+    const watch = (name: string, topic: Topic) => {
+      for (const alarm of Object.values(outbox.monitoring?.monitorConsumer(add(name)) ?? {}))
+        alarm.addAlarmAction(new SnsAction(topic))
+    }
+    for (const [place, topic] of [teams[0], teams[0], ...teams].entries()) watch(`C${place}`, topic as Topic)
+    const { AlarmActions } = resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties
+    expect(JSON.stringify(AlarmActions).match(/Pager|Team\d/g)).toEqual([
+      'Pager',
+      'Team0',
+      'Team1',
+      'Team2',
+      'Team3',
+    ])
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/more than 5 actions.*sharedAlarmActions/)])
+  })
+
+  it('refuses a consumer that a condition can leave out', () => {
+    const { stack, add, template } = setUp()
+    const condition = new CfnCondition(stack, 'IsProduction', { expression: Fn.conditionEquals('a', 'b') })
+    for (const part of add('Mail').node.findAll())
+      if (CfnResource.isCfnResource(part)) part.cfnOptions.condition = condition
+    expect(template).toThrow(/no condition on a compact consumer.*`compact: false`/)
   })
 
   it("leaves the handled types to the consumer's function, even with its own queue or little room", () => {

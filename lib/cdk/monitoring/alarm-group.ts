@@ -5,8 +5,9 @@ import type { Construct } from 'constructs'
 import type { AlarmPlan } from './alarm-plan.js'
 import type { ConsumerAlarms, OutboxAlarms } from './alarms.js'
 import type { AlarmOwner } from './description.js'
-import { makeAlarm, ownerName } from './make-alarms.js'
+import { makeAlarm } from './make-alarms.js'
 import type { MonitoringProps } from './monitoring-props.js'
+import { sharedAlarm } from './shared-alarm.js'
 
 type AlarmName = keyof OutboxAlarms | keyof ConsumerAlarms
 
@@ -38,9 +39,6 @@ export function listLeftOutAlarms(props: MonitoringProps): readonly string[] {
 /** `consumerStalled` reports these too. `consumerNewDeadLetters` stays, because one old letter would hide a bad release. */
 export const NOT_COMPACT: readonly AlarmName[] = ['consumerFailing', 'consumerCrashing']
 
-/** The alarms that several consumers share, by the construct that holds them. */
-const sharedAlarms = new WeakMap<Construct, Alarm>()
-
 type AlarmVisitor = (alarm: Alarm, plan: AlarmPlan) => void
 
 /** The alarms of one outbox or consumer. */
@@ -58,7 +56,7 @@ export class AlarmGroup<Alarms extends OutboxAlarms | ConsumerAlarms> {
   ) {
     for (const [name, plan] of Object.entries<AlarmPlan>(plans)) {
       const create = (): Alarm => this.#add(name, makeAlarm(scope, owner, name, plan), plan)
-      if (plan.sharedIn !== undefined) this.#share(plan.sharedIn, owner, name, plan)
+      if (plan.sharedIn !== undefined) this.#add(name, sharedAlarm(plan.sharedIn, owner, name, plan), plan)
       else if (leftOut.includes(name))
         Object.defineProperty(this.alarms, name, { get: create, configurable: true })
       else create()
@@ -71,18 +69,10 @@ export class AlarmGroup<Alarms extends OutboxAlarms | ConsumerAlarms> {
     for (const [alarm, plan] of this.#created) visit(alarm, plan)
   }
 
-  /** Only the first group's loop sees the alarm, so that a loop over all consumers adds an action once. */
-  #share(scope: Construct, owner: AlarmOwner, name: string, plan: AlarmPlan): void {
-    const existing = sharedAlarms.get(scope)
-    const alarm = existing ?? makeAlarm(scope, { ...owner, name: ownerName(scope) }, name, plan)
-    sharedAlarms.set(scope, alarm)
-    this.#add(name, alarm, plan, existing === undefined)
-  }
-
-  #add(name: string, alarm: Alarm, plan: AlarmPlan, enumerable = true): Alarm {
+  #add(name: string, alarm: Alarm, plan: AlarmPlan): Alarm {
     Object.defineProperty(this.alarms, name, {
       value: alarm,
-      enumerable,
+      enumerable: true,
       writable: true,
       configurable: true,
     })

@@ -52,20 +52,16 @@ export function prepareTopic(scope: Construct, topic: ITopic): void {
   keepTopicExport(topic)
 }
 
-/** https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html */
-const MAX_ACTIONS = 5
+/** The actions that `notify` has given an alarm, as the state and the topic's ARN. */
+const actionsOf = new WeakMap<Alarm, Set<string>>()
 
-/** The topics that `notify` has given an alarm, and whether each also hears of its end. */
-const topicsOf = new WeakMap<Alarm, Map<string, boolean>>()
-
-/** Makes the alarm notify the topic, if there is one. An alarm never gets the same action twice, or more than it can have. */
-export function notify(alarm: Alarm, { topic, notifyWhenOk = false }: ConsumerMonitoringProps): void {
+/** Makes the alarm notify the topic, if there is one. An alarm never gets the same action twice. */
+export function notify(alarm: Alarm, { topic, notifyWhenOk }: ConsumerMonitoringProps): void {
   if (topic === undefined) return
-  const topics = topicsOf.get(alarm) ?? new Map<string, boolean>()
-  const hearsOk = topics.get(topic.topicArn)
-  if (hearsOk === undefined && topics.size === MAX_ACTIONS) return
+  const actions = actionsOf.get(alarm) ?? new Set()
+  const [onAlarm, onOk] = [`ALARM ${topic.topicArn}`, `OK ${topic.topicArn}`]
   const action: IAlarmAction = { bind: () => ({ alarmActionArn: alarmTopicArn(alarm, topic) }) }
-  if (hearsOk === undefined) alarm.addAlarmAction(action)
-  if (notifyWhenOk && !hearsOk) alarm.addOkAction(action)
-  topicsOf.set(alarm, topics.set(topic.topicArn, hearsOk || notifyWhenOk))
+  if (!actions.has(onAlarm)) alarm.addAlarmAction(action)
+  if (notifyWhenOk && !actions.has(onOk)) alarm.addOkAction(action)
+  actionsOf.set(alarm, new Set([...actions, onAlarm, ...(notifyWhenOk ? [onOk] : [])]))
 }

@@ -170,7 +170,7 @@ export const MONITORING_PROP_TYPES: PropTypes = {
 
 /** What the user asked for, with every default filled in. */
 export interface MonitoringSettings {
-  /** If not set, a compact consumer has few alarms, and everything else has all. */
+  /** If not set, a compact outbox or consumer has few alarms, and any other has all. */
   readonly alarms: 'essential' | 'all' | undefined
   readonly topic: ITopic | undefined
   readonly notifyWhenOk: boolean
@@ -187,7 +187,7 @@ export function monitoringSettings({ outbox, ...props }: OutboxMonitoringProps):
   const pendingAge = defaultPendingAgeSeconds(seconds(outbox.sweepInterval))
   const iteratorAge = defaultIteratorAgeSeconds(seconds(outbox.maxRecordAge))
   return {
-    alarms: props.alarms ?? (outbox.isCompact ? 'essential' : undefined),
+    alarms: props.alarms,
     topic: props.topic,
     notifyWhenOk: props.notifyWhenOk ?? false,
     dashboard: props.dashboard ?? false,

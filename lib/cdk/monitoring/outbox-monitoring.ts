@@ -73,7 +73,10 @@ export class OutboxMonitoring extends Construct {
       ...(nightlyCheck && verifyAlarms(outbox, nightlyCheck)),
       newDeadLetters: newDeadLettersAlarm(outbox),
     }
-    const leftOut = listLeftOutAlarms({ ...props, alarms: settings.alarms })
+    const leftOut = listLeftOutAlarms({
+      ...props,
+      alarms: props.alarms ?? (outbox.isCompact ? 'essential' : 'all'),
+    })
     const group = new AlarmGroup<OutboxAlarms>(this, owner, plans, leftOut)
     this.alarms = group.alarms
     orderFirstHeartbeat(this, outbox, this.alarms.noHeartbeat)

@@ -1,0 +1,45 @@
+// The alarm of a stack's keeper is among the alarms of each consumer that the keeper serves.
+
+import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch'
+import type { Construct } from 'constructs'
+import { addWarnings } from '../synth/validation.js'
+import type { AlarmPlan } from './alarm-plan.js'
+import type { AlarmOwner } from './description.js'
+import { makeAlarm, ownerName } from './make-alarms.js'
+
+/** For each state. https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html */
+const MAX_ACTIONS = 5
+
+const alarms = new WeakMap<Construct, Alarm>()
+
+/** Returns the scope's alarm, and creates it for the first consumer that asks. */
+export function sharedAlarm(scope: Construct, owner: AlarmOwner, name: string, plan: AlarmPlan): Alarm {
+  const known = alarms.get(scope)
+  if (known !== undefined) return known
+  const alarm = makeAlarm(scope, { ...owner, name: ownerName(scope) }, name, plan)
+  for (const method of ['addAlarmAction', 'addOkAction', 'addInsufficientDataAction'] as const)
+    alarm[method] = withoutRepeats(alarm, alarm[method].bind(alarm))
+  alarms.set(scope, alarm)
+  return alarm
+}
+
+type AddActions = (...actions: IAlarmAction[]) => void
+
+/** An app that adds an action to the alarms of every consumer would give this one more than CloudWatch allows. */
+function withoutRepeats(alarm: Alarm, add: AddActions): AddActions {
+  const arns = new Set<string>()
+  return (...actions) => {
+    for (const config of actions.map((action) => action.bind(alarm, alarm))) {
+      if (arns.has(config.alarmActionArn)) continue
+      arns.add(config.alarmActionArn)
+      if (arns.size <= MAX_ACTIONS) add({ bind: () => config })
+      else if (arns.size === MAX_ACTIONS + 1)
+        addWarnings(alarm, [
+          {
+            id: 'sharedAlarmActions',
+            text: `This stack's consumers share this alarm, and give it more than ${MAX_ACTIONS} actions. CloudWatch allows no more, so only the first ${MAX_ACTIONS} hear if dead letters are about to expire. Use fewer topics, set \`compact: false\` on the later consumers, or acknowledge this warning.`,
+          },
+        ])
+    }
+  }
+}
