@@ -1,4 +1,8 @@
+import { Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
 import { describe, expect, it } from 'vitest'
+import { functionSchedule, KEEPER_INTERVAL } from '../../lib/cdk/schedule.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator } from './simulated-iam.js'
 
@@ -54,5 +58,16 @@ describe("the schedule's role", () => {
         },
       ],
     })
+  })
+})
+
+it("a schedule's input has what was added to it after the schedule was created", () => {
+  const stack = new Stack()
+  const consumers: string[] = []
+  const options = { description: 'Keeps', interval: KEEPER_INTERVAL, target: handlerFunction(stack) }
+  functionSchedule(stack, 'Schedule', { ...options, input: { consumers } })
+  consumers.push('Mail')
+  Template.fromStack(stack).hasResourceProperties('AWS::Scheduler::Schedule', {
+    Target: { Input: '{"consumers":["Mail"]}' },
   })
 })
