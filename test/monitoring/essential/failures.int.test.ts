@@ -1,13 +1,19 @@
-import { expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { readRunbook } from '../../support/docs/runbook.js'
-import { DECIDING_FAILURES, DENIED_CALLS, OTHER_FAILURES } from './failures.js'
+import {
+  COMPACT_FAILURES,
+  DECIDING_FAILURES,
+  DENIED_CALLS,
+  type Failure,
+  OTHER_FAILURES,
+  RARE_TRIES,
+} from './failures.js'
 import { setUpShop } from './set-up.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 
 const MINUTE = 60_000
-const USUAL = [...DECIDING_FAILURES, ...DENIED_CALLS]
-const ALL = [...USUAL, ...OTHER_FAILURES]
+const ALL = [...DECIDING_FAILURES, ...DENIED_CALLS, ...OTHER_FAILURES]
 
 it('each alarm of the runbook has a failure', () => {
   const alarms = readRunbook().filter(
@@ -16,10 +22,23 @@ it('each alarm of the runbook has a failure', () => {
   expect(ALL.flatMap(({ sections }) => sections).sort()).toEqual(alarms.map(({ heading }) => heading).sort())
 })
 
-for (const failure of process.env['OUTBOX_LONG_TESTS'] === '1' ? ALL : USUAL) {
-  const [alarm, limit] = failure.pages
+// The outbox's own alarms are the same in both layouts, so the usual run needs only one.
+if (process.env['OUTBOX_LONG_TESTS'] === '1') {
+  describeFailures([...ALL, ...RARE_TRIES, ...COMPACT_FAILURES], { compact: true })
+  describeFailures(ALL, { compact: false })
+} else describeFailures([...DECIDING_FAILURES, ...DENIED_CALLS, ...RARE_TRIES], { compact: true })
+
+function describeFailures(failures: readonly Failure[], { compact }: { readonly compact: boolean }): void {
+  describe(compact ? 'in the compact layout' : 'with only the essential alarms', () => {
+    for (const failure of failures) testFailure(failure, compact)
+  })
+}
+
+function testFailure(failure: Failure, compact: boolean): void {
+  const { pages, lasts, says } = { ...failure, ...(compact && failure.ifCompact) }
+  const [alarm, limit, value] = pages
   it(`${alarm} pages when ${failure.what}`, async ({ annotate }) => {
-    const shop = await setUpShop(failure)
+    const shop = await setUpShop({ ...failure, compact })
     const { clock } = shop.cloud
     expect(await shop.paging()).not.toContain(alarm)
     const start = clock.now()
@@ -34,7 +53,16 @@ for (const failure of process.env['OUTBOX_LONG_TESTS'] === '1' ? ALL : USUAL) {
     expect(paging).toContain(alarm)
     if (DECIDING_FAILURES.includes(failure)) expect(paging, 'no other alarm would do').toEqual([alarm])
     expect(minutesUntil(alarm)).toBeLessThanOrEqual(limit)
-    for (const [command, text] of Object.entries(failure.says ?? {}))
+    const { StateReason = '', StateTransitionedTimestamp } = alarms.get(alarm) ?? {}
+    if (value !== undefined) expect(Number(/([\d.]+)\]/.exec(StateReason)?.[1]), StateReason).toBe(value)
+    for (const [command, text] of Object.entries(says ?? {}))
       expect((await shop.run(`${command} --stack Shop`)).out).toMatch(text)
+
+    if (lasts === undefined) return
+    await clock.advance(lasts * MINUTE)
+    expect((await shop.alarms()).get(alarm)).toMatchObject({
+      StateValue: 'ALARM',
+      StateTransitionedTimestamp,
+    })
   })
 }

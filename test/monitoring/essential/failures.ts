@@ -1,113 +1,53 @@
 // A failure for each section of the runbook, and the essential alarm that must report it.
 
-import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { jsonResponse } from 'serverless-outbox/local'
 import { newFence } from '../../../lib/store/row.js'
-import { runAwsCli } from '../../operations/aws-cli.js'
-import { killCaller, REDRIVE, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
+import { REDRIVE, RELAY, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { editRow } from '../../support/cloud/rows.js'
 import type { Shop, ShopOptions } from './set-up.js'
+import {
+  aws,
+  backdateLetters,
+  block,
+  blockKeeper,
+  crash,
+  deny,
+  denyUploads,
+  disable,
+  inject,
+  MAIL,
+  makeDeadLetter,
+  moveNotices,
+  publish,
+  publishEdited,
+  refuse,
+  send,
+  steps,
+  unreachable,
+  wait,
+} from './steps.js'
 
 export interface Failure extends ShopOptions {
   /** The alarms that are about this failure in the full set. */
   readonly sections: readonly string[]
   readonly what: string
   readonly cause: (shop: Shop) => Promise<unknown>
-  readonly pages: readonly [alarm: string, withinMinutes: number]
+  /** The value is that of `consumer-stalled`, which gives the cause. */
+  readonly pages: readonly [alarm: string, withinMinutes: number, value?: number]
+  /** For how many minutes the alarm must then stay on without a break. */
+  readonly lasts?: number
+  /** What differs in the compact layout. */
+  readonly ifCompact?: Partial<Pick<Failure, 'pages' | 'says'>>
   /** What each command must then say. */
   readonly says?: { readonly doctor: RegExp; readonly status?: RegExp }
 }
 
-type Step = (shop: Shop) => unknown
-type Fault = Parameters<Shop['cloud']['faults']['inject']>[0]
-
-const MAIL = 'Shop/Outbox/Mail'
-
-const steps =
-  (...all: Step[]) =>
-  async (shop: Shop): Promise<void> => {
-    for (const step of all) await step(shop)
-  }
-const publish =
-  (text = 'late', delaySeconds?: number): Step =>
-  (shop) =>
-    shop.publish(text, delaySeconds)
-const wait =
-  (minutes: number): Step =>
-  ({ cloud }) =>
-    cloud.clock.advance(minutes * 60_000)
-const inject =
-  (fault: Fault): Step =>
-  ({ cloud }) =>
-    cloud.faults.inject(fault)
-const refuse = (code: string): Step =>
-  inject({
-    service: 'events',
-    operation: 'PutEvents',
-    kind: 'partial',
-    code,
-    entries: ({ Detail }) => String(Detail).includes('"late"'),
-  })
-const deny = (caller: string, service: string, operation: string): Step =>
-  inject({ service, operation, caller, kind: 'error', code: 'AccessDenied', status: 403 })
-/** Shows the keeper letters that are eight days old. Simulating those days would take minutes. */
-const backdateLetters: Step = ({ cloud }) =>
-  cloud.intercept(async ({ caller, operation }, next) => {
-    const response = await next()
-    if (caller.name !== cloud.logicalId(`${MAIL}/Keeper`) || operation !== 'ReceiveMessage') return response
-    const backdate = (name: string, value: unknown) =>
-      name === 'SentTimestamp' ? String(Number(value) - 8 * 86_400_000) : value
-    return jsonResponse(JSON.parse(Buffer.from(response.body).toString(), backdate))
-  })
-const unreachable = (queue: string): Step =>
-  inject({
-    service: 'sqs',
-    caller: 'events.amazonaws.com',
-    resource: `${MAIL}/${queue}`,
-    kind: 'unavailable',
-  })
-/** A construct's path in the command stands for its physical ID. */
-const aws =
-  (command: string): Step =>
-  ({ cloud }) =>
-    runAwsCli(
-      cloud,
-      command.split(' ').map((word) => (word.startsWith('Shop/') ? cloud.physicalId(word) : word)),
-    )
-const block = (fn: string): Step =>
-  aws(`lambda put-function-concurrency --function-name ${fn} --reserved-concurrent-executions 0`)
-const disable = (mapping: string): Step =>
-  aws(`lambda update-event-source-mapping --uuid ${mapping} --no-enabled`)
-const send =
-  (queue: string): Step =>
-  ({ cloud, queues }) =>
-    queues.send(new SendMessageCommand({ QueueUrl: cloud.physicalId(queue), MessageBody: '{}' }))
-/** The function dies at its first call to DynamoDB. By then, a sweeper has sent its heartbeat. */
-const crash =
-  (fn: string): Step =>
-  ({ cloud }) =>
-    cloud.intercept(async (call, next) =>
-      call.caller.name === cloud.logicalId(fn) && call.service === 'dynamodb'
-        ? killCaller(cloud, call)
-        : next(),
-    )
-const publishEdited =
-  (edit: Record<string, string>): Step =>
-  async (shop) =>
-    editRow(shop, await shop.publish('edited', 1), edit)
-const makeDeadLetter = publishEdited({ obDetail: 'broken' })
-const moveNotices: Step = (shop) => {
-  const arn = (id: string) => shop.cloud.attribute(`Shop/Outbox/${id}`, 'Arn')
-  return aws(
-    `sqs start-message-move-task --source-arn ${arn('DeadLetterQueue')} --destination-arn ${arn('RedriveQueue')}`,
-  )(shop)
-}
 /** For failures that take hours, and have nothing to do with the sweeper. */
 const RARE_SWEEPS = { sweeper: { interval: Duration.hours(1) } }
 const WITH_CONSUMER: ShopOptions = { consumer: 'added', props: () => RARE_SWEEPS }
 const LATE: Failure['pages'] = ['oldest-pending-age', 8]
+const [CRASHING, FAILING] = [5, 6]
 
 /** The choice of the essential alarms rests on these. */
 export const DECIDING_FAILURES: readonly Failure[] = [
@@ -194,7 +134,7 @@ export const DENIED_CALLS: readonly Failure[] = [
     ...WITH_CONSUMER,
     sections: [],
     what: 'a keeper may not upload a letter',
-    cause: steps(deny(`${MAIL}/Keeper`, 's3', 'PutObject'), backdateLetters, publish('dies')),
+    cause: steps(denyUploads, backdateLetters, publish('dies')),
     pages: ['keeper-failing', 4 * 60],
   },
 ]
@@ -368,6 +308,7 @@ export const OTHER_FAILURES: readonly Failure[] = [
     what: 'a handler keeps throwing',
     cause: steps(publish('fails')),
     pages: ['consumer-failing', 35],
+    ifCompact: { pages: ['consumer-stalled', 35, FAILING] },
   },
   {
     ...WITH_CONSUMER,
@@ -375,12 +316,13 @@ export const OTHER_FAILURES: readonly Failure[] = [
     what: 'an event crashes its handler',
     cause: steps(publish('crashes')),
     pages: ['consumer-crashing', 45],
+    ifCompact: { pages: ['consumer-stalled', 45, CRASHING] },
   },
   {
     ...WITH_CONSUMER,
     sections: ['keeper-failing'],
     what: 'a keeper is blocked',
-    cause: steps(block(`${MAIL}/Keeper`)),
+    cause: steps(blockKeeper),
     pages: ['keeper-failing', 4 * 60],
   },
   {
@@ -398,5 +340,75 @@ export const OTHER_FAILURES: readonly Failure[] = [
     props: () => ({ ...RARE_SWEEPS, customEventBus: true }),
     cause: steps(unreachable('Queue'), unreachable('UndeliveredQueue'), publish()),
     pages: ['subscriber-dropped', 25 * 60],
+  },
+]
+
+const IN_SECOND_STACK: ShopOptions = {
+  consumer: 'standalone',
+  props: () => RARE_SWEEPS,
+  consumerProps: (stack) => ({ encryptionKey: new Key(stack, 'Key') }),
+}
+/** Even the first wait is long, so that the test need not sit through the short ones. */
+const WITH_RARE_TRIES: ShopOptions = {
+  ...IN_SECOND_STACK,
+  consumerProps: (stack) => ({
+    ...IN_SECOND_STACK.consumerProps?.(stack),
+    retry: { backoffBase: Duration.hours(2), backoffCap: Duration.hours(2) },
+  }),
+}
+
+/** Between two tries, nothing reports the failure. One alarm has to bridge that time for each of its causes. */
+export const RARE_TRIES: readonly Failure[] = [
+  {
+    ...WITH_RARE_TRIES,
+    sections: [],
+    what: 'a handler in a second stack throws at tries that are up to two hours apart',
+    cause: steps(publish('fails')),
+    pages: ['consumer-stalled', 125, FAILING],
+    lasts: 5 * 60,
+  },
+  {
+    ...WITH_RARE_TRIES,
+    sections: [],
+    what: 'a handler in a second stack crashes at tries that are up to two hours apart',
+    cause: steps(publish('crashes')),
+    pages: ['consumer-stalled', 45, CRASHING],
+    lasts: 5 * 60,
+  },
+]
+
+/** Other kinds of compact consumer. */
+export const COMPACT_FAILURES: readonly Failure[] = [
+  {
+    ...IN_SECOND_STACK,
+    sections: [],
+    what: 'a handler in a second stack gives up',
+    cause: steps(publish('dies')),
+    pages: ['consumer-new-dead-letters', 6],
+  },
+  {
+    ...IN_SECOND_STACK,
+    sections: [],
+    what: "a second stack's keeper may not upload a letter",
+    cause: steps(denyUploads, backdateLetters, publish('dies')),
+    pages: ['keeper-failing', 4 * 60],
+  },
+  {
+    ...WITH_CONSUMER,
+    consumerProps: () => ({ fifo: true }),
+    sections: [],
+    what: "a FIFO consumer's handler keeps throwing",
+    cause: steps(publish('fails'), publish('fails')),
+    pages: ['consumer-stalled', 35, FAILING],
+    lasts: 2 * 60,
+  },
+  {
+    ...WITH_CONSUMER,
+    consumerProps: () => ({ fifo: true }),
+    sections: [],
+    what: "an event crashes a FIFO consumer's handler",
+    cause: steps(publish('crashes'), publish('crashes')),
+    pages: ['consumer-stalled', 45, CRASHING],
+    lasts: 2 * 60,
   },
 ]

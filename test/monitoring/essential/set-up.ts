@@ -11,8 +11,10 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { build } from 'esbuild'
 import { defineConsumer, Outbox } from 'serverless-outbox'
 import {
+  type ConsumerRetryProps,
   type MonitoringProps,
   OutboxConsumer,
+  type OutboxConsumerProps,
   TransactionalOutbox,
   type TransactionalOutboxProps,
 } from 'serverless-outbox/cdk'
@@ -40,6 +42,11 @@ export interface ShopOptions {
   readonly props?: (stack: Stack) => TransactionalOutboxProps
   /** Adds the consumer `Mail` to the outbox, or to a stack `Mailing` that knows only the bus. */
   readonly consumer?: 'added' | 'standalone'
+  readonly consumerProps?: (
+    stack: Stack,
+  ) => Pick<OutboxConsumerProps, 'encryptionKey' | 'fifo'> & { retry?: ConsumerRetryProps }
+  /** Sets `compact` in each stack, and leaves the choice of the alarms to it. */
+  readonly compact?: boolean
 }
 
 export type Shop = Awaited<ReturnType<typeof setUpShop>>
@@ -47,7 +54,7 @@ export type Shop = Awaited<ReturnType<typeof setUpShop>>
 function synthesise(
   folder: string,
   alarms: MonitoringProps['alarms'],
-  { props, consumer }: ShopOptions,
+  { props, consumer, consumerProps, compact }: ShopOptions,
 ): string {
   const app = new App({ outdir: join(folder, 'assembly'), context: { 'aws:cdk:enable-path-metadata': true } })
   const env = { region: 'us-east-1' }
@@ -62,20 +69,28 @@ function synthesise(
     })
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
+    compact,
     monitoring: monitoring(shop),
     ...props?.(shop),
   })
-  if (consumer === 'added') outbox.addConsumer(mail, { handler: handler(shop) })
+  if (consumer === 'added') outbox.addConsumer(mail, { handler: handler(shop), ...consumerProps?.(shop) })
   if (consumer === 'standalone') {
     const own = new Stack(app, 'Mailing', { env })
     new OutboxConsumer(own, 'Mail', mail, {
       eventBus: outbox.eventBus,
       source: 'shop',
       handler: handler(own),
+      compact,
       monitoring: monitoring(own),
+      ...consumerProps?.(own),
     })
   }
   return app.synth().directory
+}
+
+function keeperPath({ consumer, compact }: ShopOptions): string {
+  if (consumer === 'standalone') return `Mailing/${compact ? 'DeadLetterKeeper' : 'Mail'}/Keeper`
+  return `Shop/${compact ? 'DeadLetterKeeper' : 'Outbox/Mail'}/Keeper`
 }
 
 /** Deploys an outbox with the essential alarms and their default thresholds, for one test. */
@@ -85,7 +100,7 @@ export async function setUpShop(options: ShopOptions) {
   if (options.consumer !== undefined)
     await build({ stdin, outfile: join(folder, 'code', 'index.cjs'), bundle: true, platform: 'node' })
   const cloud = await startEnforcedCloud({
-    assembly: synthesise(folder, 'essential', options),
+    assembly: synthesise(folder, options.compact ? undefined : 'essential', options),
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
   const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
@@ -116,6 +131,8 @@ export async function setUpShop(options: ShopOptions) {
     documents,
     queues,
     tableName,
+    /** The construct path of the function that keeps the consumer's dead letters. */
+    keeper: keeperPath(options),
     alarms,
     /** The alarms that are on, and notify the topic. */
     paging: async () =>
