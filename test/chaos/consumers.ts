@@ -23,8 +23,7 @@ import {
 } from './protocol.js'
 import { type Bundle, chaosFunction } from './stack.js'
 
-type Part =
-  'handler' | 'table' | 'keeper' | 'mapping' | 'queue' | 'deadLetterQueue' | 'undeliveredQueue' | 'bucket'
+type Part = 'handler' | 'table' | 'mapping' | 'queue' | 'deadLetterQueue' | 'undeliveredQueue' | 'bucket'
 
 export type ConsumerPaths = Record<Part | 'consumer', string>
 
@@ -35,7 +34,6 @@ export function pathsOf(name: string, id: string = name, stack?: string): Consum
     consumer,
     handler: `${stack ?? 'Chaos'}/${name}Handler`,
     table: `${stack ?? 'Chaos'}/${name}Table`,
-    keeper: `${consumer}/Keeper`,
     mapping: `${consumer}/Mapping`,
     queue: `${consumer}/Queue`,
     deadLetterQueue: `${consumer}/DeadLetterQueue`,
@@ -62,8 +60,15 @@ export interface Shape {
   /** Only with a definition, and not for `Hold`. */
   readonly takesReminders?: boolean
   readonly keepsTotal?: boolean
+  /** Gives it the other layout than it began with. */
+  readonly isSwitched?: boolean
   /** Leaves only the function and its table. */
   readonly isRemoved?: boolean
+}
+
+/** One consumer is not compact. It stays the same one for two seeds, so that it has each form. */
+function beginsCompact(name: ConsumerName, seed = 0): boolean {
+  return name !== CONSUMERS.at(-Math.floor(seed / 2) % CONSUMERS.length)
 }
 
 /**
@@ -95,7 +100,9 @@ export async function addChaosConsumer(
   if (shape.isRemoved === true) return
 
   const inbox = { table, keys: { partitionKey: 'pk' } }
-  const common = { handler, consumerName, inbox, scope }
+  const isCompact = beginsCompact(name, seed) !== (shape.isSwitched === true)
+  // A compact consumer gets that from its outbox.
+  const common = { handler, consumerName, inbox, scope, ...(!isCompact && { compact: false }) }
   if (retry !== false && (seed === undefined || (seed + CONSUMERS.indexOf(name)) % 2 === 0)) {
     const definitions = shape.takesReminders ? WITH_REMINDERS : DEFINITIONS
     if (name === 'Hold') outbox.addConsumer(DEFINITIONS.Hold, { ...common, id, retry, hold })

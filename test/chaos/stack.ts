@@ -59,8 +59,8 @@ function bundlerIn(folder: string): Bundle {
 }
 
 /**
- * Synthesises a stack into the folder. It has an outbox, a function that writes events, and the targets. The outbox's
- * handlers must already be bundled.
+ * Synthesises a stack into the folder. It has a compact outbox, a function that writes events, and the targets. The
+ * outbox's handlers must already be bundled.
  */
 async function synthChaosStack(
   folder: string,
@@ -74,6 +74,7 @@ async function synthChaosStack(
   const stack = new Stack(app, 'Chaos')
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: SOURCE,
+    compact: true,
     customEventBus: bus === 'custom',
     relay: { maxRecordAge: Duration.minutes(RELAY_GIVES_UP_MINUTES) },
     ...props,

@@ -17,8 +17,8 @@ import type { Signs } from './checks.js'
 /** A command in a finding's advice that changes something. */
 const FIX = /`(?:npx )?outbox ((?:resume|recover|redrive)\b[^`]*)`/
 
-/** The value of `consumer-stalled` if a rule or subscriber is switched off. */
-const DISCONNECTED = 4
+/** Values of `consumer-stalled`. Only a compact consumer has the last one. */
+const CAUSE = { stuck: 3, disconnected: 4, failing: 6 } as const
 
 /** When a deployment began and ended, in ISO 8601. */
 export interface Window {
@@ -96,6 +96,8 @@ export class OnCall {
       await this.#followRunbook(alarm)
     }
     await this.examine()
+    if (this.doctor?.problems.some((problem) => problem.endsWith('#relay-failures')))
+      await this.#purgeRelayFailures()
     for (const advice of this.#advice) {
       // `doctor` does not guess which consumer took whose place if a deployment replaced several.
       const heir = this.#options.heirOf(/--from (\S+)/.exec(advice)?.[1] ?? '')
@@ -106,13 +108,15 @@ export class OnCall {
   /** The steps of docs/operations.md that `doctor` gives no command for. */
   async #followRunbook({ section, consumerName = '', value }: Notification): Promise<void> {
     const consumer = this.#options.consumerNamed(consumerName)
-    if (section === 'relay-failures') await this.#purgeRelayFailures()
     if (consumer === undefined) return
     if (section === 'consumer-failing') this.#options.repairDependency(consumer)
     if (section === 'consumer-undelivered') await this.#fix(`recover ${consumerName}`)
     if (section === 'subscriber-backlog') await this.#reconnect(consumer, consumerName)
-    if (section === 'consumer-stalled')
-      await (value === DISCONNECTED ? this.#reconnect(consumer, consumerName) : this.#unblock(consumer))
+    if (section !== 'consumer-stalled') return
+    if (value === CAUSE.disconnected) await this.#reconnect(consumer, consumerName)
+    // For a stuck aggregate, the runbook first asks whether the missing event is failing.
+    else if (value === CAUSE.failing || value === CAUSE.stuck) this.#options.repairDependency(consumer)
+    else await this.#unblock(consumer)
   }
 
   async #reconnect(consumer: ConsumerName, consumerName: string): Promise<void> {

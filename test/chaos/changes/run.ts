@@ -118,16 +118,20 @@ export class ChangesRun {
     const deployments = new Map<ConsumerName, Deployment>()
     for (const [consumer, incident] of round.incidents)
       if (incident.kind === 'deployment') deployments.set(consumer, incident)
+    // The deployment also switches the layout of a consumer that it otherwise leaves alone, and that is then switched off.
+    const switched = [...round.incidents.keys()].filter((name) => !deployments.has(name)).slice(0, 1)
+    const changed = [...deployments.keys(), ...switched]
     const before = this.#shapes
     const shapesWith = (stays: (deployment: Deployment) => boolean): Shapes =>
       byConsumer((name) => {
+        if (switched.includes(name)) return { ...before[name], isSwitched: !before[name].isSwitched }
         const deployment = deployments.get(name)
         return { ...before[name], ...(deployment && stays(deployment) && deployment.change(name)) }
       })
 
-    await this.#fill([...deployments.keys()])
+    await this.#fill(changed)
     await this.#deploy(shapesWith(() => true))
-    for (const consumer of deployments.keys()) this.#saboteur.repair(consumer)
+    for (const consumer of changed) this.#saboteur.repair(consumer)
     await this.#forget(round)
     const ringing = await ringingAlarms(this.#cloud)
     this.#blameBystanders(round, ringing)
@@ -142,7 +146,7 @@ export class ChangesRun {
   async #fill(consumers: readonly ConsumerName[]): Promise<void> {
     for (const name of consumers) this.#saboteur.rejectNext(name)
     await this.#write()
-    await Promise.all(consumers.map((name) => this.#saboteur.keepLetters(name, this.#shapes[name])))
+    await this.#saboteur.keepLetters()
     for (const name of consumers) this.#saboteur.rejectNext(name)
     await this.#saboteur.buildBacklog(consumers, async () => {
       await this.#write()
@@ -192,8 +196,9 @@ export class ChangesRun {
   }
 
   #blameBystanders({ incidents, isDeliveryPaused }: Round, ringing: readonly Notification[]): void {
-    const bystanders = ringing.filter(({ consumerName }) => {
-      if (consumerName === undefined) return !isDeliveryPaused
+    const bystanders = ringing.filter(({ consumerName, section }) => {
+      // The shared keeper's alarm names no consumer, and no incident stops that keeper.
+      if (consumerName === undefined) return !isDeliveryPaused || section === 'keeper-failing'
       const consumer = this.#consumerNamed(consumerName)
       return consumer !== undefined && !incidents.has(consumer)
     })

@@ -9,6 +9,7 @@ import { responseBody } from '../../../local/cloud/gateway/gateway-message.js'
 import { DAY } from '../../../local/cloud/time/clock.js'
 import { setConnected } from '../connection.js'
 import { answerHandler, pathsOf, type Shape } from '../consumers.js'
+import { readKeepers } from '../keepers.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
 import { runOutbox } from '../run-outbox.js'
 import type { SwitchOff } from './plan.js'
@@ -50,11 +51,12 @@ export class Saboteur {
     this.#troubles[consumer] = { rejectsNext: false, isDown: false, failing: new Set() }
   }
 
-  /** Has the keeper move the dead letters to the bucket. It is shown older letters, because a week would take too long. */
-  async keepLetters(consumer: ConsumerName, { id }: Shape): Promise<void> {
-    const { keeper } = pathsOf(consumer, id)
-    const stop = this.#cloud.intercept(backdateFor(this.#cloud.logicalId(keeper)))
-    await this.#cloud.invoke(keeper, {}).finally(stop)
+  /** Has the keepers move the dead letters to the buckets. They are shown older letters, because a week would take too long. */
+  async keepLetters(): Promise<void> {
+    for (const { path, event } of await readKeepers(this.#cloud)) {
+      const stop = this.#cloud.intercept(backdateFor(this.#cloud.logicalId(path)))
+      await this.#cloud.invoke(path, event).finally(stop)
+    }
   }
 
   async switchOff(

@@ -5,6 +5,7 @@ import { Operator, runCommand } from '../../../scripts/demo/operator.js'
 import { WriterClients } from '../clients.js'
 import { pathsOf } from '../consumers.js'
 import { FailingEntries } from '../faults.js'
+import { readKeepers } from '../keepers.js'
 import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
 import type { CommittedEvent } from '../outbox/checks.js'
@@ -198,10 +199,11 @@ export class HandlerRun {
 
   async #runKeepers(areKilled: boolean): Promise<void> {
     await Promise.all(
-      CONSUMERS.map(async (name) => {
-        const { keeper } = pathsOf(name)
-        const cancelKill = areKilled ? this.#kill(keeper) : undefined
-        await this.#cloud.invoke(keeper, {})
+      (await readKeepers(this.#cloud)).map(async ({ path, event }) => {
+        // The shared keeper makes its first calls once for each consumer.
+        const maxCall = MAX_KILLED_CALL * (event.consumers?.length ?? 1)
+        const cancelKill = areKilled ? this.#kill(path, maxCall) : undefined
+        await this.#cloud.invoke(path, event)
         cancelKill?.()
       }),
     )
@@ -219,8 +221,8 @@ export class HandlerRun {
   }
 
   /** Returns a function that cancels the kill. */
-  #kill(path: string): () => void {
-    const call = 1 + this.#randomBelow(MAX_KILLED_CALL)
+  #kill(path: string, maxCall: number = MAX_KILLED_CALL): () => void {
+    const call = 1 + this.#randomBelow(maxCall)
     return this.#cloud.faults.crash(path, { call, when: this.#pick(['before', 'after'] as const) })
   }
 
