@@ -13,7 +13,8 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { build } from 'esbuild'
 import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
-import { onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
+import { parseKeptKey } from '../../lib/dead-letter/kept-letter.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { chunk } from '../../lib/util/collections.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
@@ -136,20 +137,21 @@ export async function setUpShop(names: readonly ConsumerName[], release: Release
       for (const some of chunk(events, 50)) await outbox.transact((tx) => tx.publish(...some))
       return events.map(({ eventId }) => eventId)
     },
-    /** How many letters the consumer's bucket has. */
+    /** How many events the consumer's bucket has. One that the bus delivered twice has two letters, but no letter has two objects. */
     kept: async (name: ConsumerName): Promise<number> => {
       const Bucket = cloud.physicalId(`${pathOf(name)}/DeadLetterBucket`)
-      let count = 0
-      for await (const { KeyCount = 0 } of paginateListObjectsV2({ client: s3 }, { Bucket }))
-        count += KeyCount
-      return count
+      const letters = []
+      for await (const { Contents = [] } of paginateListObjectsV2({ client: s3 }, { Bucket }))
+        letters.push(...Contents.map(({ Key = '' }) => parseKeptKey(Key)))
+      expect(new Set(letters.map((letter) => letter?.messageId)).size).toBe(letters.length)
+      return new Set(letters.map((letter) => letter?.tags?.event)).size
     },
-    /** The event IDs that `outbox list` shows as dead, sorted. */
+    /** The IDs of the events that `outbox list` shows as dead, sorted. It must show each letter once. */
     listed: async (name: ConsumerName): Promise<string[]> => {
-      const { out } = await run(`list --status dead --consumer ${name} --limit 2000 --json`)
-      return JSON.parse(out)
-        .events.map(({ eventId }: { eventId: string }) => eventId)
-        .sort()
+      const { out } = await run(`list --status dead --consumer ${name} --limit 5000 --json`)
+      const letters: { messageId: string; eventId: string }[] = JSON.parse(out).events
+      expect(new Set(letters.map(({ messageId }) => messageId)).size).toBe(letters.length)
+      return [...new Set(letters.map(({ eventId }) => eventId))].sort()
     },
     /** An event's ID for each effect that it has had, sorted. */
     effects: async (name: ConsumerName): Promise<string[]> => {

@@ -95,10 +95,13 @@ it("moves the third consumer's letters while one's bucket is denied and another'
   await shop.publish(3)
   await cloud.clock.advance('7d')
   const QueueUrl = cloud.physicalId(`${pathOf('Audit')}/DeadLetterQueue`)
-  const Entries = Array.from({ length: 10 }, (_, place) => ({ Id: String(place), MessageBody: '{}' }))
+  const letter = (_: unknown, place: number) => ({
+    Id: String(place),
+    MessageBody: JSON.stringify({ detail: { metadata: { eventId: crypto.randomUUID() } } }),
+  })
   const flood = IS_LONG ? MAX_LEFT_IN_QUEUE + 500 : 50
   for (let sent = 0; sent < flood; sent += 10)
-    await sqs.send(new SendMessageBatchCommand({ QueueUrl, Entries }))
+    await sqs.send(new SendMessageBatchCommand({ QueueUrl, Entries: Array.from({ length: 10 }, letter) }))
   const lines: string[] = []
   cloud.listen({
     onLogLine: ({ functionName, line }) => functionName === cloud.physicalId(KEEPER) && lines.push(line),
