@@ -1,7 +1,7 @@
 import { Duration, Stack } from 'aws-cdk-lib'
 import { Grant, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
-import { Schedule, ScheduleExpression, ScheduleTargetInput, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
+import { Schedule, ScheduleExpression, TimeWindow } from 'aws-cdk-lib/aws-scheduler'
 import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets'
 import type { Construct } from 'constructs'
 import { defaultPolicyOf } from './synth/cdk-internals.js'
@@ -46,7 +46,8 @@ export function functionSchedule(
     target: new LambdaInvoke(target, {
       // Otherwise the target would grant permission to invoke all versions of the function.
       role: role.withoutPolicyUpdates(),
-      input: input && ScheduleTargetInput.fromObject(input),
+      // `ScheduleTargetInput.fromObject` would read the object at once.
+      input: input && { bind: () => Stack.of(scope).toJsonString(input) },
       retryAttempts: 0,
       maxEventAge: SCHEDULED_EVENT_AGE,
     }),
