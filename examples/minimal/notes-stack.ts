@@ -16,7 +16,11 @@ export class NotesStack extends Stack {
     // Use your own address, and confirm the email that AWS sends.
     const topic = new Topic(this, 'Alarms')
     topic.addSubscription(new EmailSubscription('you@example.com'))
-    const outbox = new TransactionalOutbox(this, 'Outbox', { source: 'notes', monitoring: { topic } })
+    const outbox = new TransactionalOutbox(this, 'Outbox', {
+      source: 'notes',
+      compact: true,
+      monitoring: { topic },
+    })
     const writer = this.#function('Writer', 'writer.ts')
     // Transactions and reads. `grantWrite` alone allows no reads.
     outbox.grantReadWrite(writer)

@@ -22,6 +22,7 @@ export class OrdersStack extends Stack {
     const topic = new Topic(this, 'AlarmTopic', { enforceSSL: true })
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'orders',
+      compact: true,
       customEventBus: bus === 'custom',
       monitoring: { topic },
       // Some new accounts allow no larger function.

@@ -35,7 +35,12 @@ export function addShopService(
   topic: ITopic,
 ): TransactionalOutbox {
   const eventBus = EventBus.fromEventBusName(stack, 'Bus', 'company')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', eventBus, monitoring: { topic } })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'shop',
+    eventBus,
+    compact: true,
+    monitoring: { topic },
+  })
   outbox.guardEventBus()
 
   const inbox = { table: outbox.table }
@@ -45,6 +50,7 @@ export function addShopService(
     source: 'stock',
     handler: managers.fromStock,
     inbox,
+    compact: true,
     monitoring: { topic },
   })
   for (const manager of Object.values(managers)) outbox.grantReadWrite(manager)

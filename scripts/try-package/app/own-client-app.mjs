@@ -8,7 +8,7 @@ import { LocalCloud } from 'serverless-outbox/local'
 
 const app = new App({ outdir: 'cdk.out', context: { 'aws:cdk:enable-path-metadata': true } })
 const stack = new Stack(app, 'Trial')
-const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial' })
+const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial', compact: true })
 const code = Code.fromAsset('handlers')
 const [writer, handler] = ['writer', 'consumer'].map(
   (name) =>

@@ -22,7 +22,7 @@ describe('the example stack', () => {
 
   it('gives every function an explicit runtime, and every log a retention', () => {
     const functions = Object.values(template.findResources('AWS::Lambda::Function'))
-    expect(functions).toHaveLength(11)
+    expect(functions).toHaveLength(9)
     for (const { Properties } of functions)
       expect(Properties).toMatchObject({
         Runtime: 'nodejs24.x',

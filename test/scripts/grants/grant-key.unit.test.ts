@@ -30,3 +30,22 @@ it("a consumer's grant has the same key for any consumer name", () => {
   )
   expect(key('Plain')).toBe(key('Idle'))
 })
+
+it.each([
+  ['KeeperRole', 's3:PutObject', 'Shop/Outbox/Mail/DeadLetterBucket/kept/*'],
+  ['KeeperRole', 'sqs:DeleteMessage', 'Shop/Outbox/Mail/DeadLetterQueue'],
+  ['KeeperRole', 'events:DescribeRule', 'Shop/Outbox/Mail/Rule'],
+  ['KeeperRole', 'logs:PutLogEvents', 'SCOPE/KeeperLogs'],
+  ['KeeperScheduleRole', 'lambda:InvokeFunction', 'SCOPE/Keeper'],
+])("a stack's keeper has the same key as a consumer's own: %s, %s", (role, action, resource) => {
+  const key = (scope: string): string | undefined =>
+    grantKey({
+      stackName: 'Shop',
+      holder: `${scope}/${role}`,
+      action,
+      resource: resource.replace('SCOPE', scope),
+      used: true,
+    })
+  expect(key('Shop/DeadLetterKeeper')).toContain(`Outbox/Consumer/${role}: ${action} on `)
+  expect(key('Shop/DeadLetterKeeper')).toBe(key('Shop/Outbox/Mail'))
+})
