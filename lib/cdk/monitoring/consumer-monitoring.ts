@@ -14,7 +14,7 @@ import {
   validateAlarmProps,
 } from './monitoring-props.js'
 import { retryAlarms } from './retry-alarms.js'
-import { noteDefinition, reportSilentAlarms } from './silent-alarms.js'
+import { promiseAlarms, reportSilentAlarms } from './silent-alarms.js'
 
 interface AlarmsOfConsumer {
   /** The construct that holds them. */
@@ -65,7 +65,7 @@ interface MonitoringOutbox extends OutboxMetrics {
   readonly monitoring?: { monitorConsumer(consumer: MonitoredConsumer): unknown }
 }
 
-export interface DefinedConsumerOptions {
+export interface DefaultAlarms {
   readonly outbox?: object
   readonly monitoring?: ConsumerMonitoringProps | false
 }
@@ -75,14 +75,14 @@ export interface DefinedConsumerOptions {
  *
  * @throws OutboxError INVALID_CONFIGURATION for an invalid `monitoring`
  */
-export function monitorDefinedConsumer(
+export function monitorByDefault(
   consumer: MonitoredConsumer,
-  { outbox: origin, monitoring }: DefinedConsumerOptions,
+  { outbox: origin, monitoring }: DefaultAlarms,
 ): ConsumerAlarms | undefined {
   // Any object with a bus and a source can be the origin, but only an outbox has monitoring.
   const outbox: MonitoringOutbox | undefined = origin instanceof OutboxMetrics ? origin : undefined
   assertMonitoring(consumer, outbox, monitoring)
-  noteDefinition(consumer)
+  promiseAlarms(consumer)
   if (outbox === undefined && monitoring !== false) return createOwnAlarms(consumer, monitoring ?? {})
   if (outbox?.monitoring === undefined) warnOfMissingAlarms(outbox ?? consumer, consumer)
   else outbox.monitoring.monitorConsumer(consumer)
