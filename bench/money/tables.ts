@@ -1,5 +1,5 @@
 import { totalCalls } from '../shared/meter.js'
-import type { Counts, Load, Rate, StackCounts, TemplateCounts, Usage } from '../units/counts.js'
+import type { Counts, LayoutCounts, Load, Rate, StackCounts, TemplateCounts, Usage } from '../units/counts.js'
 import {
   HAND_WRITTEN_SPEEDS,
   LINES,
@@ -28,7 +28,9 @@ const WITH_IDLE: readonly (Rate | 0)[] = [0, ...RATES]
 
 /** Every table of docs/cost.md that has calculated figures. */
 export function costTables(counts: Counts): readonly CostTable[] {
-  return [totals, lines, savings, batchSizes, fixedCounts, tableToBus, steps].map((table) => table(counts))
+  return [totals, idleWithoutCompact, lines, savings, batchSizes, fixedCounts, tableToBus, steps].map(
+    (table) => table(counts),
+  )
 }
 
 function workload(stack: StackCounts, rate: Rate | 0, speeds = SPEEDS): Workload {
@@ -45,17 +47,23 @@ function perMillion(usd: number, rate: number): number | undefined {
   return rate === 0 ? undefined : (usd / (rate * MONTH_SECONDS)) * 1e6
 }
 
-function totals({ outbox, handWritten, furtherConsumer, essential }: Counts): CostTable {
-  const further = (rate: Rate | 0, template: TemplateCounts): number => {
-    const { event, idleHour, metrics, ...rest } = workload(outbox, rate)
-    return monthly({
-      ...rest,
-      event: event.consumer === undefined ? {} : { consumer: event.consumer },
-      idleHour: idleHour.keeper === undefined ? {} : { keeper: idleHour.keeper },
-      metrics: { consumer: metrics.consumer ?? 0 },
-      template,
-    })
-  }
+/** What one more consumer adds to `load` a month. `keeper` is what it adds to an idle hour. USD. */
+function furtherCost(load: Workload, template: TemplateCounts, keeper: Usage | undefined): number {
+  const { consumer } = load.event
+  return monthly({
+    ...load,
+    event: consumer === undefined ? {} : { consumer },
+    idleHour: keeper === undefined ? {} : { keeper },
+    metrics: { consumer: load.metrics.consumer ?? 0 },
+    template,
+  })
+}
+
+function totals({ outbox, handWritten, furtherConsumer }: Counts): CostTable {
+  // The stack's keeper makes its calls for each consumer, but runs no more often.
+  const keeper = outbox.idleHour.keeper && { ...outbox.idleHour.keeper, invocations: 0 }
+  const withOne = (rate: Rate | 0): number => monthly(workload(outbox, rate))
+  const further = (rate: Rate | 0): number => furtherCost(workload(outbox, rate), furtherConsumer, keeper)
   const rows = (label: string, usd: (rate: Rate | 0) => number): Row[] => [
     [`${label}, a month`, ...WITH_IDLE.map((rate) => usd(rate) || undefined)],
     [`${label}, a million events`, ...WITH_IDLE.map((rate) => perMillion(usd(rate), rate))],
@@ -63,19 +71,24 @@ function totals({ outbox, handWritten, furtherConsumer, essential }: Counts): Co
   return {
     header: ['USD', 'idle', ...RATE_NAMES],
     rows: [
-      ...rows('this outbox', (rate) => monthly(workload(outbox, rate))),
-      [
-        'this outbox, a month, essential alarms',
-        ...WITH_IDLE.map((rate) => monthly(workload({ ...outbox, template: essential.template }, rate))),
-      ],
-      ...rows('each further consumer', (rate) => further(rate, furtherConsumer)),
-      [
-        'each further consumer, a month, essential alarms',
-        ...WITH_IDLE.map((rate) => further(rate, essential.furtherConsumer)),
-      ],
+      ...rows('this outbox', withOne),
+      ...rows('each further consumer', further),
+      ['with three consumers, a month', ...WITH_IDLE.map((rate) => withOne(rate) + 2 * further(rate))],
       ...rows('hand-written', (rate) => monthly(workload(handWritten, rate, HAND_WRITTEN_SPEEDS))),
       ...rows('your own part', (rate) => ownCost(workload(outbox, rate))),
     ],
+  }
+}
+
+function idleWithoutCompact({ outbox, withoutCompact }: Counts): CostTable {
+  const { idleHour, metrics, essential, all } = withoutCompact
+  const row = (label: string, { template, furtherConsumer }: LayoutCounts): Row => {
+    const load = workload({ ...outbox, idleHour, metrics, template }, 0)
+    return [label, monthly(load), monthly(load) + 2 * furtherCost(load, furtherConsumer, idleHour.keeper)]
+  }
+  return {
+    header: ['USD an idle month, without `compact`', 'one consumer', 'three consumers'],
+    rows: [row('the essential alarms', essential), row('all alarms, the default', all)],
   }
 }
 
@@ -136,24 +149,36 @@ function batchSizes({ outbox }: Counts): CostTable {
   }
 }
 
-function fixedCounts({ outbox: { template, metrics }, furtherConsumer, essential }: Counts): CostTable {
-  const split = (label: string, of: keyof TemplateCounts, counts = { template, furtherConsumer }): Row => [
+function fixedCounts({ outbox, furtherConsumer, withoutCompact }: Counts): CostTable {
+  const layouts = [
+    { ...outbox, furtherConsumer },
+    { ...withoutCompact, ...withoutCompact.all },
+  ]
+  const inTemplate = (label: string, of: keyof TemplateCounts): Row => [
     label,
-    counts.template[of] - counts.furtherConsumer[of],
-    counts.furtherConsumer[of],
+    ...layouts.flatMap((layout) => [layout.template[of], layout.furtherConsumer[of]]),
+  ]
+  const custom = (label: string, state: 'idle' | 'busy'): Row => [
+    label,
+    ...layouts.flatMap(({ metrics: { [state]: counts } }) => [
+      counts.outbox + counts.consumer,
+      counts.consumer,
+    ]),
+  ]
+  const ofMapping = (label: string, state: 'idle' | 'busy'): Row => [
+    label,
+    ...layouts.flatMap(({ metrics }) => [metrics[state].mapping, 0]),
   ]
   return {
-    header: ['how many', 'the outbox', 'each consumer'],
+    header: ['how many', 'with one consumer', 'each further', 'without `compact`', 'each further'],
     rows: [
-      split('alarms', 'alarms'),
-      split('metrics that the alarms read', 'alarmMetrics'),
-      split('essential alarms', 'alarms', essential),
-      split('metrics that those read', 'alarmMetrics', essential),
-      ['custom metrics, idle', metrics.idle.outbox, metrics.idle.consumer],
-      ['custom metrics, with events', metrics.busy.outbox, metrics.busy.consumer],
-      ['`EventCount` metrics, idle', metrics.idle.mapping, 0],
-      ['`EventCount` metrics, with events', metrics.busy.mapping, 0],
-      split('queues that Lambda polls', 'polledQueues'),
+      inTemplate('alarms', 'alarms'),
+      inTemplate('metrics that the alarms read', 'alarmMetrics'),
+      custom('custom metrics, idle', 'idle'),
+      custom('custom metrics, with events', 'busy'),
+      ofMapping('`EventCount` metrics, idle', 'idle'),
+      ofMapping('`EventCount` metrics, with events', 'busy'),
+      inTemplate('queues that Lambda polls', 'polledQueues'),
     ],
   }
 }

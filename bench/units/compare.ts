@@ -18,7 +18,13 @@ export function assertCurrent(recorded: Counts, tiny: Counts): void {
 }
 
 /** The counts that depend on neither the size nor the speed of a run, by their paths. */
-function comparable({ outbox, handWritten, furtherConsumer, essential, steps }: Counts): Map<string, number> {
+function comparable({
+  outbox,
+  handWritten,
+  furtherConsumer,
+  withoutCompact,
+  steps,
+}: Counts): Map<string, number> {
   const ofStack = (stack: StackCounts): object => ({
     ...stack,
     event: { [TINY_LOAD]: stack.event[TINY_LOAD] },
@@ -30,7 +36,7 @@ function comparable({ outbox, handWritten, furtherConsumer, essential, steps }: 
     outbox: ofStack(outbox),
     handWritten: ofStack(handWritten),
     furtherConsumer,
-    essential,
+    withoutCompact,
     steps: { write, inbox, inboxWithOrder, emptySweep, ...Object.fromEntries(writes) },
   })
   // Log lines contain durations.

@@ -49,6 +49,13 @@ export interface TemplateCounts {
   readonly polledQueues: number
 }
 
+export interface LayoutCounts {
+  /** The template with one consumer. */
+  readonly template: TemplateCounts
+  /** What a second consumer adds to it. */
+  readonly furtherConsumer: TemplateCounts
+}
+
 /** The billed metrics that have values, by their source. */
 export interface MetricCounts {
   readonly outbox: number
@@ -70,12 +77,16 @@ export interface StackCounts {
 /** Everything that the cost page is calculated from. */
 export interface Counts {
   readonly steps: EventConsumption
+  /** The README's stack, which has `compact: true`. */
   readonly outbox: StackCounts
   readonly handWritten: StackCounts
   /** What a second consumer adds to the template. */
   readonly furtherConsumer: TemplateCounts
-  /** The outbox's template with `alarms: 'essential'`, which changes no other count. */
-  readonly essential: { readonly template: TemplateCounts; readonly furtherConsumer: TemplateCounts }
+  /** What differs without `compact`. The set of alarms changes only the template. */
+  readonly withoutCompact: Pick<StackCounts, 'idleHour' | 'metrics'> & {
+    readonly all: LayoutCounts
+    readonly essential: LayoutCounts
+  }
 }
 
 const FILE = new URL('counts.json', import.meta.url)

@@ -15,9 +15,9 @@ import { DynamoEventSource, SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { defineConsumer } from 'serverless-outbox'
-import { type MonitoringProps, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { orderPlaced } from '../handlers/order-placed.js'
-import type { Counts, TemplateCounts } from './counts.js'
+import type { LayoutCounts, TemplateCounts } from './counts.js'
 
 /** Gives the code of a module in `bench/handlers`, by its name. */
 export type CodeOf = (handler: string) => Code
@@ -31,17 +31,23 @@ export const HANDLERS: readonly string[] = [
 ]
 export const CONSUMER_NAME = 'Shipping'
 
+/** `compact` is the README's layout. The others name the set of alarms of an outbox without `compact`. */
+export type Layout = 'compact' | 'essential' | 'all'
+
 /** The README's stack: an outbox with a topic, a writer with an idempotency key, and a consumer with an inbox. */
 export function outboxStack(
   app: App,
   codeOf: CodeOf,
+  layout: Layout = 'compact',
   consumers: readonly string[] = [CONSUMER_NAME],
-  alarms: MonitoringProps['alarms'] = 'all',
 ): Stack {
   const stack = new Stack(app, 'Shop')
+  const topic = new Topic(stack, 'Alarms')
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'shop.orders',
-    monitoring: { topic: new Topic(stack, 'Alarms'), alarms },
+    ...(layout === 'compact'
+      ? { compact: true, monitoring: { topic } }
+      : { monitoring: { topic, alarms: layout } }),
   })
   outbox.grantReadWrite(appFunction(stack, 'Writer', codeOf('transact-with-key')))
   const table = appTable(stack, 'Shipments', 'expiresAt')
@@ -131,21 +137,14 @@ export function countTemplate(stack: Stack): TemplateCounts {
   }
 }
 
-/** What a second consumer adds to the template `withOne`. */
-export function countFurtherConsumer(
-  codeOf: CodeOf,
-  withOne: TemplateCounts,
-  alarms?: MonitoringProps['alarms'],
-): TemplateCounts {
-  const withTwo = countTemplate(outboxStack(new App(), codeOf, [CONSUMER_NAME, 'Billing'], alarms))
-  return {
-    alarms: withTwo.alarms - withOne.alarms,
-    alarmMetrics: withTwo.alarmMetrics - withOne.alarmMetrics,
-    polledQueues: withTwo.polledQueues - withOne.polledQueues,
+/** Counts a layout's template with one consumer, and what a second consumer adds. */
+export function countLayout(codeOf: CodeOf, layout: Layout): LayoutCounts {
+  const template = countTemplate(outboxStack(new App(), codeOf, layout))
+  const withTwo = countTemplate(outboxStack(new App(), codeOf, layout, [CONSUMER_NAME, 'Billing']))
+  const furtherConsumer = {
+    alarms: withTwo.alarms - template.alarms,
+    alarmMetrics: withTwo.alarmMetrics - template.alarmMetrics,
+    polledQueues: withTwo.polledQueues - template.polledQueues,
   }
-}
-
-export function countEssential(codeOf: CodeOf): Counts['essential'] {
-  const template = countTemplate(outboxStack(new App(), codeOf, [CONSUMER_NAME], 'essential'))
-  return { template, furtherConsumer: countFurtherConsumer(codeOf, template, 'essential') }
+  return { template, furtherConsumer }
 }

@@ -23,8 +23,7 @@ import {
 import {
   CONSUMER_NAME,
   type CodeOf,
-  countEssential,
-  countFurtherConsumer,
+  countLayout,
   countTemplate,
   HANDLERS,
   handWrittenStack,
@@ -48,18 +47,29 @@ export async function countStacks({ log, isTiny }: BenchRun): Promise<Omit<Count
       await writeFile(join(folder, handler, 'index.mjs'), code)
     }
     const codeOf: CodeOf = (handler) => Code.fromAsset(join(folder, handler))
-    const count = (name: string, build: (app: App, codeOf: CodeOf) => Stack): Promise<StackCounts> => {
+    const count = (
+      name: string,
+      build: (app: App, codeOf: CodeOf) => Stack,
+      isShort = isTiny,
+    ): Promise<StackCounts> => {
       log(`Counting the ${name} stack from request to effect …`)
       const outdir = join(folder, name)
-      return countStack(build(new App({ outdir }), codeOf), outdir, isTiny)
+      return countStack(build(new App({ outdir }), codeOf), outdir, isShort)
     }
     const outbox = await count('outbox', outboxStack)
     const handWritten = await count('hand-written', handWrittenStack)
+    // An event uses the same without `compact`, so a short run is enough to count the rest.
+    const { idleHour, metrics } = await count('default', (app) => outboxStack(app, codeOf, 'all'), true)
     return {
       outbox,
       handWritten,
-      furtherConsumer: countFurtherConsumer(codeOf, outbox.template),
-      essential: countEssential(codeOf),
+      furtherConsumer: countLayout(codeOf, 'compact').furtherConsumer,
+      withoutCompact: {
+        idleHour,
+        metrics,
+        all: countLayout(codeOf, 'all'),
+        essential: countLayout(codeOf, 'essential'),
+      },
     }
   } finally {
     await rm(folder, { recursive: true })
@@ -90,6 +100,7 @@ async function countStack(stack: Stack, assembly: string, isTiny: boolean): Prom
     }
     const rowBytes = Math.max(...(await storedItems(cloud)).map(itemBytes))
     const rowOverheadBytes = rowBytes - JSON.stringify(DATA).length
+    await sweepWithPendingEvent(cloud)
     return { template, idleHour, event, metrics: { idle, busy: await countMetrics(cloud) }, rowOverheadBytes }
   } finally {
     await cloud.stop()
@@ -105,9 +116,7 @@ async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_E
   await updateMapping(cloud, 'Relay', { Enabled: false })
   await updateMapping(cloud, CONSUMER_NAME, { Enabled: false })
   const usage = await countUsage(cloud, { roles: ['writer', 'relay', 'consumer'], per: events }, async () => {
-    const writer = resourceNamed(cloud, 'AWS::Lambda::Function', 'Writer')
-    for (let index = 0; index < events; index += 1)
-      await cloud.invoke(writer.logicalId, { orderId: randomUUID(), ...DATA })
+    for (let index = 0; index < events; index += 1) await writeOrder(cloud)
     await updateMapping(cloud, 'Relay', { Enabled: true, BatchSize: batches.relay })
     await updateMapping(cloud, CONSUMER_NAME, { Enabled: true, BatchSize: batches.consumer })
   })
@@ -119,6 +128,18 @@ async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_E
       throw new Error(`Expected the ${role} to get batches of ${batches[role]}, got ${size}`)
   }
   return usage
+}
+
+/** Under load, some sweep of each hour finds an event that is on its way. Only then does a compact outbox report that count. */
+async function sweepWithPendingEvent(cloud: LocalCloud): Promise<void> {
+  await updateMapping(cloud, 'Relay', { Enabled: false })
+  await writeOrder(cloud)
+  await cloud.clock.advance('1m')
+}
+
+async function writeOrder(cloud: LocalCloud): Promise<void> {
+  const writer = resourceNamed(cloud, 'AWS::Lambda::Function', 'Writer')
+  await cloud.invoke(writer.logicalId, { orderId: randomUUID(), ...DATA })
 }
 
 async function updateMapping(

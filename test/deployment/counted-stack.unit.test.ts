@@ -1,18 +1,22 @@
-import { App } from 'aws-cdk-lib'
 import { Code } from 'aws-cdk-lib/aws-lambda'
 import { expect, it } from 'vitest'
 import { recordedCounts } from '../../bench/units/counts.js'
-import { countEssential, countTemplate, outboxStack } from '../../bench/units/stacks.js'
+import { countLayout } from '../../bench/units/stacks.js'
 
-it('has the alarms and the polled queues that the cost page was calculated with', () => {
-  const stack = outboxStack(new App(), () => Code.fromInline('exports.handler = () => {}'))
-  expect(countTemplate(stack), 'Run `npm run bench -- money`, and copy its tables to docs/cost.md').toEqual(
-    recordedCounts().outbox.template,
-  )
-})
+const { outbox, furtherConsumer, withoutCompact } = recordedCounts()
 
-it('has the essential alarms that the cost page was calculated with', () => {
-  expect(countEssential(() => Code.fromInline('exports.handler = () => {}'))).toEqual(
-    recordedCounts().essential,
-  )
+it.each([
+  ['compact', { template: outbox.template, furtherConsumer }],
+  ['essential', withoutCompact.essential],
+  ['all', withoutCompact.all],
+] as const)(
+  'has the alarms and the polled queues that the cost page was calculated with: %s',
+  (layout, recorded) => {
+    const counted = countLayout(() => Code.fromInline('exports.handler = () => {}'), layout)
+    expect(counted, 'Run `npm run bench -- money`, and copy its tables to docs/cost.md').toEqual(recorded)
+  },
+)
+
+it("was counted while the stack's keeper did as much as a consumer's own", () => {
+  expect(outbox.idleHour.keeper).toEqual(withoutCompact.idleHour.keeper)
 })
