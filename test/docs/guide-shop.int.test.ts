@@ -144,8 +144,8 @@ describe('in the SQS console', () => {
     expect(await messagesIn(source.url)).toBe(0)
   }
 
-  it('an outbox with one consumer has eight queues', async () => {
-    expect((await sqs.listQueues({ QueueNamePrefix: 'Shop-' })).QueueUrls).toHaveLength(8)
+  it('an outbox with one consumer has seven queues', async () => {
+    expect((await sqs.listQueues({ QueueNamePrefix: 'Shop-' })).QueueUrls).toHaveLength(7)
   })
 
   it("you can find, read and redrive a consumer's dead letter", async () => {

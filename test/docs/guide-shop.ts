@@ -30,7 +30,11 @@ export async function guideShop(mailUrl: string): Promise<App> {
       })
       const shop = new Stack(app, 'Shop')
       const monitoring = { topic: new Topic(shop, 'Alarms') }
-      const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'shop.orders', monitoring })
+      const outbox = new TransactionalOutbox(shop, 'Outbox', {
+        source: 'shop.orders',
+        compact: true,
+        monitoring,
+      })
       outbox.addConsumer(mail, { handler: addFunction(shop, 'mail.ts') })
 
       const finance = new Stack(app, 'Finance')

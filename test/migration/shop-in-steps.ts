@@ -121,7 +121,8 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
       ? new TransactionalOutbox(shared, 'Outbox', {
           source: 'shop.baskets',
           eventBus,
-          monitoring: { topic: new Topic(shared, 'Alarms'), alarms: 'essential' },
+          compact: true,
+          monitoring: { topic: new Topic(shared, 'Alarms') },
         })
       : undefined
   outbox?.grantWrite(checkout)
