@@ -14,6 +14,7 @@ export function addStockService(stack: Stack, handler: IFunction, topic: ITopic)
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'stock',
     eventBus,
+    compact: true,
     monitoring: { topic },
   })
   outbox.guardEventBus()
@@ -23,6 +24,7 @@ export function addStockService(stack: Stack, handler: IFunction, topic: ITopic)
     source: 'shop',
     handler,
     inbox: { table: outbox.table },
+    compact: true,
     monitoring: { topic },
   })
   outbox.grantReadWrite(handler)

@@ -16,7 +16,11 @@ export function addToAmplify(backend: Backend): void {
   const stack = backend.createStack('outbox')
   const topic = new Topic(stack, 'AlarmTopic')
   topic.addSubscription(new EmailSubscription('you@example.com'))
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'notes', monitoring: { topic } })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'notes',
+    compact: true,
+    monitoring: { topic },
+  })
   outbox.grantReadWrite(backend.writer.resources.lambda)
 
   const reader = backend.reader.resources.lambda

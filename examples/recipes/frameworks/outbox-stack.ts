@@ -11,7 +11,11 @@ export class OutboxStack extends Stack {
     super(scope, id)
     const topic = new Topic(this, 'AlarmTopic')
     topic.addSubscription(new EmailSubscription('you@example.com'))
-    const outbox = new TransactionalOutbox(this, 'Outbox', { source: 'notes', monitoring: { topic } })
+    const outbox = new TransactionalOutbox(this, 'Outbox', {
+      source: 'notes',
+      compact: true,
+      monitoring: { topic },
+    })
     const policy = new ManagedPolicy(this, 'WriterPolicy')
     outbox.grantReadWrite(policy)
     new CfnOutput(this, 'WriterPolicyArn', { value: policy.managedPolicyArn })
