@@ -38,7 +38,7 @@ import { verifyAlarms } from './verify-alarms.js'
  */
 export class OutboxMonitoring extends Construct {
   /**
-   * The outbox's alarms. Use them to add actions or to build a composite alarm. With `alarms: 'essential'`, a loop sees
+   * The outbox's alarms. Use them to add actions or to build a composite alarm. With the essential alarms, a loop sees
    * only the alarms that exist, and reading another one by its name adds it to the stack.
    */
   readonly alarms: OutboxAlarms
