@@ -180,17 +180,36 @@ export class Operator {
   }
 }
 
-/** Runs an `outbox` command in this process, against a stack of the local cloud. Returns all that it printed. */
-export async function runCommand(
+export interface CommandResult {
+  readonly code: number
+  /** All that it printed, in order. */
+  readonly lines: readonly string[]
+  /** Only stdout. With `--json`, notes and errors go to stderr, before or after the document. */
+  readonly stdout: string
+}
+
+/** Runs an `outbox` command in this process, against a stack of the local cloud. */
+export function runCommand(
   { endpoint, region, clientConfig: { credentials } }: LocalCloud,
   stack: string,
   args: readonly string[],
-): Promise<{ readonly code: number; readonly lines: readonly string[] }> {
+): Promise<CommandResult> {
   // The command has no flag for credentials.
   process.env['AWS_ACCESS_KEY_ID'] = credentials.accessKeyId
   process.env['AWS_SECRET_ACCESS_KEY'] = credentials.secretAccessKey
+  return runAndCapture([...args, '--stack', stack, '--endpoint-url', endpoint, '--region', region])
+}
+
+/** Runs an `outbox` command in this process, with exactly these arguments. */
+export async function runAndCapture(args: readonly string[]): Promise<CommandResult> {
   const lines: string[] = []
-  const print = (line: string): void => void lines.push(line)
-  const target = ['--stack', stack, '--endpoint-url', endpoint, '--region', region]
-  return { code: await run([...args, ...target], { out: print, error: print }), lines }
+  const stdout: string[] = []
+  const code = await run(args, {
+    out: (line) => {
+      lines.push(line)
+      stdout.push(line)
+    },
+    error: (line) => void lines.push(line),
+  })
+  return { code, lines, stdout: stdout.join('\n') }
 }

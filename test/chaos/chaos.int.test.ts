@@ -147,7 +147,7 @@ describe('a chaos run', () => {
       out: (line) => out.push(line),
       error: (line) => errors.push(line),
     })
-    expect(errors.at(-1)).toMatch(/^The losses' part took/)
+    expect(errors.at(-1), errors.join('\n')).toMatch(/^The losses' part took/)
     const { losses } = JSON.parse(out.join(''))
     expect(losses).toMatchObject({
       committed: 20,

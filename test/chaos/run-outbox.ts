@@ -1,7 +1,6 @@
 import type { LocalCloud } from 'serverless-outbox/local'
-import { run } from '../../cli/commands/run.js'
 import { systemClock } from '../../lib/util/clock.js'
-import { runCommand } from '../../scripts/demo/operator.js'
+import { type CommandResult, runAndCapture, runCommand } from '../../scripts/demo/operator.js'
 
 /**
  * Runs an `outbox` command in the cloud's time. While the command waits, that time passes.
@@ -12,7 +11,7 @@ export async function runOutbox(
   cloud: LocalCloud,
   command: string,
   meanwhile?: () => Promise<unknown>,
-): ReturnType<typeof runCommand> {
+): Promise<CommandResult> {
   const { clock } = cloud
   const real = { ...systemClock }
   let waited: Promise<void> = Promise.resolve()
@@ -27,16 +26,10 @@ export async function runOutbox(
   }
   Object.assign(systemClock, { now: clock.now, sleep })
   try {
-    if (command.startsWith('outbox ')) return await runAsPrinted(command)
+    // The command that printed this one has left its credentials in the environment.
+    if (command.startsWith('outbox ')) return await runAndCapture(command.split(' ').slice(1))
     return await runCommand(cloud, 'Chaos', command.replace(' --stack Chaos', '').split(' '))
   } finally {
     Object.assign(systemClock, real)
   }
-}
-
-/** The command that printed this one has left its credentials in the environment. */
-async function runAsPrinted(command: string): ReturnType<typeof runCommand> {
-  const lines: string[] = []
-  const print = (line: string): void => void lines.push(line)
-  return { code: await run(command.split(' ').slice(1), { out: print, error: print }), lines }
 }

@@ -61,7 +61,7 @@ export class LossChecks implements LossesReport {
       const named = consumers.find((one) => one.name === name)?.missing.map(({ eventId }) => eventId) ?? []
       this.compareNamed(when, name, { named, lost: lost[name], due: lost[name] })
     }
-    this.problems.push(...errors)
+    this.problems.push(...errors.map((error) => `${when}, verify reported: ${error}`))
     if (code !== Math.min(count, 1)) this.problems.push(`${when}, verify exited with ${code}`)
   }
 

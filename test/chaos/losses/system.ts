@@ -55,11 +55,10 @@ export class LossesSystem {
     lost: Deliveries,
     { since = '24h', meanwhile }: VerifyOptions = {},
   ): Promise<Verification> {
-    const { code, lines } = await runOutbox(this.chaos.cloud, `verify --since ${since} --json`, meanwhile)
-    // Its notes come first.
-    const verification: Verification = JSON.parse(
-      lines.slice(lines.findIndex((line) => line.startsWith('{'))).join('\n'),
-    )
+    const command = `verify --since ${since} --json`
+    const { code, lines, stdout } = await runOutbox(this.chaos.cloud, command, meanwhile)
+    if (stdout === '') throw new Error(`${when}, verify exited with ${code}: ${lines.at(-1)}`)
+    const verification: Verification = JSON.parse(stdout)
     this.checks.verified(when, lost, code, verification)
     return verification
   }
