@@ -36,8 +36,9 @@ export function cloudWatchService(context: CloudWatchContext): Service {
  * The metric store. Input and output follow CloudWatch's JSON protocol, so times are seconds since the epoch.
  */
 export interface Metrics {
-  /** @param offset periods begin this many milliseconds after a multiple of their length. The default is 0. */
-  readonly getMetricData: (input: JsonRecord, offset?: number) => JsonRecord
+  readonly getMetricData: (input: JsonRecord) => JsonRecord
+  /** A GetMetricData for one alarm evaluation. Periods begin `offset` milliseconds after a multiple of their length. */
+  readonly slidingReader: () => (input: JsonRecord, offset: number) => JsonRecord
   readonly listMetrics: (input: JsonRecord) => JsonRecord
   readonly record: (datum: MetricDatum) => void
 }

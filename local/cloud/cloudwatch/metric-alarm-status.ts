@@ -33,8 +33,8 @@ export function metricAlarmStatus(alarm: MetricAlarm, metrics: Metrics, now: num
 
   const length = evaluationPeriods + MORE_DATAPOINTS
   const values = datapoints(alarm, metrics, { from: start - length * period, to: end, step, period })
-  const rangeAt = (time: number): (number | undefined)[] =>
-    Array.from({ length }, (_, index) => values.get(time - (length - index) * period))
+  const ages = Array.from({ length }, (_, index) => (length - index) * period)
+  const rangeAt = (time: number): (number | undefined)[] => ages.map((age) => values.get(time - age))
   for (let time = start; time <= end; time += step) {
     const breaches = rangeAt(time).map((value) =>
       value === undefined ? undefined : comparison.breaches(value, threshold),
@@ -67,21 +67,22 @@ function datapoints(
   { from, to, step, period }: SlidingRange,
 ): ReadonlyMap<number, number> {
   const found = new Map<number, number>()
+  const read = metrics.slidingReader()
   for (let offset = 0; offset < period; offset += step)
-    for (const [time, value] of datapointsAt(alarm, metrics, { from, to }, offset)) found.set(time, value)
+    for (const [time, value] of datapointsAt(alarm, read, { from, to }, offset)) found.set(time, value)
   return found
 }
 
 function datapointsAt(
   { queries, resultId }: MetricAlarm,
-  metrics: Metrics,
+  read: ReturnType<Metrics['slidingReader']>,
   { from, to }: Pick<SlidingRange, 'from' | 'to'>,
   offset: number,
 ): readonly (readonly [number, number])[] {
   const found: (readonly [number, number])[] = []
   let token: unknown
   do {
-    const { MetricDataResults: results, NextToken: next } = metrics.getMetricData(
+    const { MetricDataResults: results, NextToken: next } = read(
       {
         MetricDataQueries: queries,
         StartTime: from / 1000,

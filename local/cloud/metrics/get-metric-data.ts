@@ -22,6 +22,22 @@ interface Query {
   readonly input: JsonRecord
 }
 
+/** Reads each metric again only for a range that it has not covered yet. It misses points that are recorded later. */
+export function remembering(source: PointSource): PointSource {
+  const known = new Map<string, TimeRange & { readonly points: readonly MetricPoint[] }>()
+  return {
+    points: (filter, { from, to }) => {
+      const key = JSON.stringify(filter)
+      const read = known.get(key)
+      if (read !== undefined && read.from <= from && read.to === to)
+        return read.points.filter(({ at }) => at.getTime() >= from)
+      const points = source.points(filter, { from, to })
+      known.set(key, { from, to, points })
+      return points
+    },
+  }
+}
+
 /** @throws AwsError ValidationError, InvalidNextToken */
 export function getMetricData(input: JsonRecord, source: PointSource, offset: number): JsonRecord {
   const range = { from: time(input['StartTime'], 'StartTime'), to: time(input['EndTime'], 'EndTime'), offset }
@@ -98,9 +114,12 @@ function metricSeries(
   for (const point of points) {
     if (unit !== undefined && unit !== point.unit) continue
     const bucket = periodStart(point.at.getTime(), width, range.offset)
-    const values = buckets.get(bucket) ?? []
+    let values = buckets.get(bucket)
+    if (values === undefined) {
+      values = []
+      buckets.set(bucket, values)
+    }
     for (let times = 0; times < point.count; times += 1) values.push(point.value)
-    buckets.set(bucket, values)
   }
   const values = new Map([...buckets].map(([bucket, list]) => [bucket, aggregate(list)]))
   return { label: label ?? name, period, values }

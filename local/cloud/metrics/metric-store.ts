@@ -1,7 +1,7 @@
 import { type JsonRecord, recordsIn } from '../core/json.js'
 import { paginate } from '../core/pagination.js'
 import type { MetricDatum } from '../recording/spy-log.js'
-import { getMetricData, invalidNextToken } from './get-metric-data.js'
+import { getMetricData, invalidNextToken, remembering } from './get-metric-data.js'
 import { type Dimensions, type MetricPoint, metricKey, minuteOf } from './metric-series.js'
 
 /** The maximum number of points across all metrics. The oldest are dropped first. */
@@ -92,11 +92,19 @@ export class MetricStore {
   /**
    * CloudWatch's GetMetricData in its JSON protocol, where times are seconds since the epoch.
    * https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_GetMetricData.html
-   * @param offset how many milliseconds after a multiple of its length each period starts
    * @throws AwsError ValidationError, naming the invalid or unsupported part
    */
-  getMetricData(input: JsonRecord, offset = 0): JsonRecord {
-    return getMetricData(input, this, offset)
+  getMetricData(input: JsonRecord): JsonRecord {
+    return getMetricData(input, this, 0)
+  }
+
+  /**
+   * Returns a GetMetricData for the many requests of one alarm evaluation, which share the points that they read. Its
+   * `offset` says how many milliseconds after a multiple of its length each period starts.
+   */
+  slidingReader(): (input: JsonRecord, offset: number) => JsonRecord {
+    const source = remembering(this)
+    return (input, offset) => getMetricData(input, source, offset)
   }
 
   /** https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_ListMetrics.html @throws AwsError */

@@ -146,16 +146,24 @@ function operate(operator: string, left: Value, right: Value): Value {
   if (typeof left === 'number' && typeof right === 'number') return operation(left, right)
   if (typeof left === 'number') return mapped(right as Series, (value) => operation(left, value))
   if (typeof right === 'number') return mapped(left, (value) => operation(value, right))
-  const either = { ...left, values: new Map([...left.values, ...right.values]) }
-  return mapped(either, (_, at) => operation(left.values.get(at) ?? 0, right.values.get(at) ?? 0))
-}
-
-function mapped(series: Series, map: (value: number, at: number) => number): Series {
-  const values = new Map<number, number>()
-  for (const [at, value] of series.values) {
-    const result = map(value, at)
+  const { values } = mapped(left, (value, at) => operation(value, right.values.get(at) ?? 0))
+  for (const at of right.values.keys()) {
+    if (left.values.has(at)) continue
+    const result = operation(0, right.values.get(at) ?? 0)
     if (Number.isFinite(result)) values.set(at, result)
   }
+  return { ...left, values }
+}
+
+function mapped(
+  series: Series,
+  map: (value: number, at: number) => number,
+): Series & { readonly values: Map<number, number> } {
+  const values = new Map<number, number>()
+  series.values.forEach((value, at) => {
+    const result = map(value, at)
+    if (Number.isFinite(result)) values.set(at, result)
+  })
   return { ...series, values }
 }
 
