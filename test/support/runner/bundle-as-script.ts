@@ -26,3 +26,20 @@ export function bundleAsScript(source: string): string | undefined {
     return undefined
   }
 }
+
+/** Like `bundleAsScript`, for a CommonJS bundle. Its default export takes the name of the handler. */
+export function commonJsAsScript(source: string): string | undefined {
+  try {
+    // The function keeps the bundle's scope apart. It also makes an ES module's imports and exports a syntax error.
+    const { code } = transformSync(`function load(exports,module,__filename,__dirname){${source}\n}`, {
+      minifyWhitespace: true,
+      supported: { 'dynamic-import': false },
+    })
+    return `(function(module,require,{filename,dirname}){module.exports.default=(name)=>{
+      const own={exports:{}}
+      ${code}load.call(own.exports,own.exports,own,filename,dirname)
+      return own.exports[name]}})`
+  } catch {
+    return undefined
+  }
+}

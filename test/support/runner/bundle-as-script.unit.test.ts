@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { runInThisContext } from 'node:vm'
 import { expect, it } from 'vitest'
-import { bundleAsScript } from './bundle-as-script.js'
+import { bundleAsScript, commonJsAsScript } from './bundle-as-script.js'
 
 it('a script behaves like its module', async () => {
   const script = bundleAsScript(
@@ -22,4 +22,18 @@ it.each(['import{h}from"./other.mjs";export{h as handler};', 'export const handl
 
 it.each(readdirSync('build/handlers'))('the bundle of the %s becomes a script', (name) => {
   expect(bundleAsScript(readFileSync(`build/handlers/${name}/index.mjs`, 'utf8'))).toBeTypeOf('string')
+})
+
+it('a script behaves like its CommonJS module', async () => {
+  const script = commonJsAsScript(
+    'const { posix } = require("node:path")\n' +
+      'module.exports = { write: async () => [posix.join(__dirname, "b"), (await import("node:util")).format("%d", 1)] }',
+  )
+  const module = { exports: { default: (_name: string) => (): unknown => 'not loaded' } }
+  runInThisContext(script ?? '')(module, createRequire(import.meta.url), { dirname: '/a' })
+  expect(await module.exports.default('write')()).toEqual(['/a/b', '1'])
+})
+
+it('an ES module is not taken for CommonJS', () => {
+  expect(commonJsAsScript('export const handler = () => 1')).toBeUndefined()
 })

@@ -10,7 +10,7 @@ const { pathToFileURL } = require('node:url')
 const { Script } = require('node:vm')
 const { threadId, workerData } = require('node:worker_threads')
 
-const { bundle, script } = workerData
+const { bundle, script, exportName } = workerData
 const cache = `${script}.compiled`
 const cachedData = existsSync(cache) ? readFileSync(cache) : undefined
 const url = pathToFileURL(bundle).href
@@ -35,5 +35,5 @@ function invokeAndSave(handler, self, args) {
   return result
 }
 
-const own = await loaded.exports.default()
+const own = await loaded.exports.default(exportName)
 export const handler = cachedData === undefined ? new Proxy(own, { apply: invokeAndSave }) : own
