@@ -23,10 +23,10 @@ export function splitByCopies(
   }
 }
 
-/** A survey that waits for SQS's count, if only an old count would make a letter stay. @throws the SDK's error */
+/** If a letter would stay, it waits and looks again, because SQS's count can still show an earlier look. @throws the SDK's error */
 export async function surveyToRemove(source: DeadLetters, search: Search): Promise<Survey> {
   const { ids = [], filters = {} } = search
   const survey = await source.survey(search)
   const { skipped } = splitByCopies(matching(survey.letters, ids, filters), ids)
-  return survey.isLagging && skipped.length > 0 ? surveyAfterLag(source, survey, search) : survey
+  return survey.unseen > 0 && skipped.length > 0 ? surveyAfterLag(source, survey, search) : survey
 }

@@ -22,12 +22,13 @@ import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { defineEvent, Outbox } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, afterEach, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
 import { EffectRecords } from '../../../../../lib/consumer/inbox/effect-records.js'
 import { InboxStore } from '../../../../../lib/consumer/inbox/inbox-store.js'
 import type { Metadata } from '../../../../../lib/consumer/message/message.js'
 import { keptKey, keptLetter, keptText } from '../../../../../lib/dead-letter/kept-letter.js'
+import { systemClock } from '../../../../../lib/util/clock.js'
 import { setUpCliCloud } from '../../../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../../test/support/cloud/rows.js'
@@ -302,6 +303,17 @@ it('drop leaves a letter that a killed keeper has copied and hidden, and deletes
   const kept = keptLetter(message)
   await s3.send(new PutObjectCommand({ Bucket, Key: keptKey(kept), Body: keptText(kept) }))
   const drop = () => outbox(`drop ${moved.eventId} --consumer Mail --yes`)
+  // The command waits a minute for SQS's count.
+  let waited = 0
+  const spies = [
+    vi.spyOn(systemClock, 'now').mockImplementation(() => Date.now() + waited),
+    vi.spyOn(systemClock, 'sleep').mockImplementation(async (milliseconds) => {
+      waited += milliseconds
+    }),
+  ]
+  onTestFinished(() => {
+    for (const spy of spies) spy.mockRestore()
+  })
   expect(await drop()).toMatchObject({
     code: 1,
     out: expect.stringContaining('run it again in a few minutes'),

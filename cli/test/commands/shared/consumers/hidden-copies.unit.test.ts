@@ -80,9 +80,15 @@ describe.each(['drop', 'redrive'])('%s with the ID of a letter in the bucket', (
   it('removes it beside a queue that is too long to read, unless a message is hidden', async () => {
     const setUpLong = () => setUp(longGroup(), [dead('b1')], { isFifo: false }, { maxRead: 10 })
     expect((await setUpLong().run('b1')).out).not.toMatch(/skipped +\S+ +the queue may/)
-    const { run, lagCount } = setUpLong()
-    lagCount(24, 1)
+    const { run, hidden, queued } = setUpLong()
+    hidden.add(queued.at(-1) as Message)
     expect(await run('b1')).toMatchObject(SKIPPED)
+  })
+
+  it('removes it if SQS still counts the letters that the last command read', async () => {
+    const { run, lagCount } = setUp(longGroup(), [dead('b1')])
+    lagCount(15, 10)
+    expect((await run('b1')).code).toBe(0)
   })
 
   it('leaves it if the queue cannot be read', async () => {
