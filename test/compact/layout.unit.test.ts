@@ -258,11 +258,23 @@ describe('the shared keeper', () => {
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/more than 5 actions.*sharedAlarmActions/)])
   })
 
-  it('refuses a consumer that a condition can leave out', () => {
+  it('takes a topic once that each consumer imports by itself', () => {
+    const { stack, outbox, add, template } = setUp()
+    for (const name of ['A', 'B']) {
+      const topic = Topic.fromTopicArn(stack, name, Fn.importValue('OnCall'))
+      outbox.monitoring?.monitorConsumer(add(name)).keeperFailing?.addAlarmAction(new SnsAction(topic))
+    }
+    const { AlarmActions } = resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties
+    expect(JSON.stringify(AlarmActions).match(/Pager|OnCall/g)).toEqual(['Pager', 'OnCall'])
+  })
+
+  it.each<[string, (part: CfnResource, condition: CfnCondition) => unknown]>([
+    ['an option', (part, condition) => Object.assign(part.cfnOptions, { condition })],
+    ['an override', (part, condition) => part.addOverride('Condition', condition.logicalId)],
+  ])('refuses a consumer that has a condition, set by %s', (_how, set) => {
     const { stack, add, template } = setUp()
     const condition = new CfnCondition(stack, 'IsProduction', { expression: Fn.conditionEquals('a', 'b') })
-    for (const part of add('Mail').node.findAll())
-      if (CfnResource.isCfnResource(part)) part.cfnOptions.condition = condition
+    for (const part of add('Mail').node.findAll()) if (CfnResource.isCfnResource(part)) set(part, condition)
     expect(template).toThrow(/no condition on a compact consumer.*`compact: false`/)
   })
 

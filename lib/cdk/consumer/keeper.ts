@@ -9,7 +9,9 @@ import { ENVIRONMENT } from '../../environment.js'
 import { KEPT_PREFIX } from '../../store/layout.js'
 import { privateBucket } from '../bucket.js'
 import type { NetworkProps } from '../function.js'
+import { renderResource } from '../synth/cdk-internals.js'
 import { acknowledgeObjects } from '../synth/cdk-nag.js'
+import { conditionOf } from '../synth/deploy-after.js'
 import { finalProperty } from '../synth/final-values.js'
 import type { EventOrigin } from './consumer-props.js'
 import { createOwnKeeper, joinSharedKeeper, type KeeperFunction, type KeeperWork } from './keeper-function.js'
@@ -64,8 +66,8 @@ export function addKeeper(consumer: Construct, options: KeeperOptions): Keeper {
 
 /** CloudFormation would reject the whole stack while the condition is false, because the keeper refers to the bucket. */
 function validateCondition(bucket: IBucket, keeperFunction: IConstruct): string[] {
-  const [own, ofKeeper] = [bucket, keeperFunction].map(
-    ({ node }) => (node.defaultChild as CfnResource).cfnOptions.condition,
+  const [own, ofKeeper] = [bucket, keeperFunction].map(({ node }) =>
+    conditionOf(renderResource(node.defaultChild as CfnResource)),
   )
   return own === undefined || own === ofKeeper
     ? []

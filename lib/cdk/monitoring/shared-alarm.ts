@@ -1,5 +1,6 @@
 // The alarm of a stack's keeper is among the alarms of each consumer that the keeper serves.
 
+import { Intrinsic, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch'
 import type { Construct } from 'constructs'
 import { addWarnings } from '../synth/validation.js'
@@ -30,8 +31,9 @@ function withoutRepeats(alarm: Alarm, add: AddActions): AddActions {
   const arns = new Set<string>()
   return (...actions) => {
     for (const config of actions.map((action) => action.bind(alarm, alarm))) {
-      if (arns.has(config.alarmActionArn)) continue
-      arns.add(config.alarmActionArn)
+      const arn = comparable(alarm, config.alarmActionArn)
+      if (arns.has(arn)) continue
+      arns.add(arn)
       if (arns.size <= MAX_ACTIONS) add({ bind: () => config })
       else if (arns.size === MAX_ACTIONS + 1)
         addWarnings(alarm, [
@@ -42,4 +44,12 @@ function withoutRepeats(alarm: Alarm, add: AddActions): AddActions {
         ])
     }
   }
+}
+
+/** Each call of `Fn.importValue` makes a new token, even for the same export. A resource's reference is always the same. */
+function comparable(alarm: Alarm, arn: string): string {
+  const token = Tokenization.reverse(arn, { failConcat: false })
+  return token instanceof Intrinsic && !Reference.isReference(token)
+    ? JSON.stringify(Stack.of(alarm).resolve(arn))
+    : arn
 }

@@ -51,7 +51,7 @@ function addDependencies(stack: Stack, pairs: readonly Pair[]): void {
 }
 
 /** A resource must not wait for one that a condition may leave out. This also sees a condition from a raw override. */
-function conditionOf({ Resources }: Template): unknown {
+export function conditionOf({ Resources }: Template): unknown {
   return member(Object.values(Resources)[0], 'Condition')
 }
 
