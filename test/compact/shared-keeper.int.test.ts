@@ -1,7 +1,9 @@
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { ReceiveMessageCommand, SendMessageBatchCommand } from '@aws-sdk/client-sqs'
+import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, vi } from 'vitest'
 import { MAX_LEFT_IN_QUEUE } from '../../lib/dead-letter/keeper.js'
+import { thingHappened } from '../support/events.js'
 import { type ConsumerName, pathOf, setUpShop } from './set-up.js'
 
 const IS_LONG = process.env['OUTBOX_LONG_TESTS'] === '1'
@@ -97,7 +99,9 @@ it("moves the third consumer's letters while one's bucket is denied and another'
   const QueueUrl = cloud.physicalId(`${pathOf('Audit')}/DeadLetterQueue`)
   const letter = (_: unknown, place: number) => ({
     Id: String(place),
-    MessageBody: JSON.stringify({ detail: { metadata: { eventId: crypto.randomUUID() } } }),
+    MessageBody: JSON.stringify(
+      eventBridgeEvent(thingHappened.create({ aggregateId: 'flood', data: { text: '' } })),
+    ),
   })
   const flood = IS_LONG ? MAX_LEFT_IN_QUEUE + 500 : 50
   for (let sent = 0; sent < flood; sent += 10)
