@@ -179,7 +179,7 @@ describe('the shared keeper', () => {
     )
   })
 
-  it('is told of each consumer, and of its rule unless that is switched off', () => {
+  it('gets each consumer in its input, with the rule if that is enabled', () => {
     const { add, template } = setUp()
     add('First')
     override(add('Second').rule, 'State', 'DISABLED')
