@@ -18,6 +18,7 @@ import { finalProperty } from './synth/final-values.js'
 import {
   DAY,
   DURATION,
+  FLAG,
   HOUR,
   type PropTypes,
   seconds,
@@ -72,7 +73,7 @@ export const VERIFY_PROP_TYPES: PropTypes = {
     expected: '`true` or an object such as `{ hourly: true }`',
     accepts: (value) => typeof value === 'boolean' || isPlainObject(value),
   },
-  'verify.hourly': { expected: '`true` or `false`', accepts: (value) => typeof value === 'boolean' },
+  'verify.hourly': FLAG,
   'verify.range': DURATION,
   'verify.timeOfDay': {
     expected: "a string, for example '03:00'",
