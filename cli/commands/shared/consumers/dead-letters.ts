@@ -177,8 +177,8 @@ export class DeadLetters {
       }
       return 'putBack'
     }
-    // Afterwards, SQS may go on counting the messages that this look has read.
     const needsCount = this.bucket !== undefined && (search.ids?.length ?? 0) > 0
+    // This comes first, because SQS may go on counting the messages that this look reads.
     const wasInFlight = needsCount && (await this.#hasInFlight())
     try {
       const { isCut } = await browseQueue(this.clients, { ...this.#browsing(), visit, isDone })
