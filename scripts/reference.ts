@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import { listPages, reference } from './reference/reference.js'
 
-// Writes docs/reference from the docstrings of what the package exports, and from its flags, JSON fields and warnings.
+// Writes docs/reference from the docstrings of what the package exports, and from its lists, such as the flags.
 
 const { pages, undocumented } = reference('.', await listPages())
 rmSync('docs/reference', { recursive: true, force: true })

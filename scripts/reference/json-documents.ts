@@ -37,6 +37,7 @@ export const JSON_DOCUMENTS: Readonly<Record<string, JsonDocument>> = {
     },
     notes: [
       "The document's `missing` is a count. A consumer's lists `{ eventId, type, aggregateType, aggregateId, aggregateVersion, publishedAt }`.",
+      "`lostAtLeast` is how many of a consumer's `missing` are certainly lost. The rest may still be queued.",
       '`earlier` lists `{ type, events, first, last, examples, replay }`. `type` is null for events that are older than the consumer. `replay` is a command, or null if that would send dead or unknown events too.',
       '`unknown` lists `{ code, reason, next, events, eventIds }`, and `unwanted` lists `{ type, schemaVersion, events }`. `gaps` also names a wrong source.',
       "If the stack has consumers that get only other services' events, `foreignConsumers` names them. They are not checked, and don't affect `complete`.",

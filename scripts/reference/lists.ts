@@ -1,4 +1,5 @@
 import { readFileSync } from 'node:fs'
+import { UNKNOWN_REASONS } from '../../cli/commands/verify/unknown-reasons.js'
 import { JSON_DOCUMENTS } from './json-documents.js'
 
 const JSON_RULES = `# JSON output
@@ -27,6 +28,17 @@ export function jsonOutputPage(): string {
     ...notes,
   ])
   return [JSON_RULES, ...sections].join('\n\n')
+}
+
+export function unknownEventsPage(): string {
+  const rows = Object.entries(UNKNOWN_REASONS).map(
+    ([code, { sentence, next }]) => `| \`${code}\` | ${sentence}. | ${next}. |`,
+  )
+  return [
+    '# Unknown events',
+    'This page lists each reason why [`verify`](../verify.md) cannot tell whether a consumer has handled an event, with its code in `--json`.',
+    ['| code | reason | next step |', '| --- | --- | --- |', ...rows].join('\n'),
+  ].join('\n\n')
 }
 
 /** A member of the type `WarningCode`, and the comment above it. */

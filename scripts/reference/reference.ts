@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { commandsPage } from './commands.js'
-import { jsonOutputPage, warningsPage } from './lists.js'
+import { jsonOutputPage, unknownEventsPage, warningsPage } from './lists.js'
 import { Page } from './page.js'
 import { PublicApi } from './public-api.js'
 
@@ -22,7 +22,7 @@ export interface ListPage {
   readonly markdown: string
 }
 
-/** The lists of this package's flags, JSON fields and warnings. */
+/** The lists of this package's flags, JSON fields, reasons and warnings. */
 export async function listPages(): Promise<readonly ListPage[]> {
   return [
     {
@@ -36,6 +36,12 @@ export async function listPages(): Promise<readonly ListPage[]> {
       name: 'JSON output',
       about: 'The fields that each command prints with `--json`.',
       markdown: jsonOutputPage(),
+    },
+    {
+      page: 'unknown-events.md',
+      name: 'Unknown events',
+      about: 'The reasons why `verify` cannot tell what became of an event.',
+      markdown: unknownEventsPage(),
     },
     {
       page: 'warnings.md',

@@ -1,5 +1,5 @@
 // Every reason why `verify` cannot tell whether an event was handled, with its next step. Scripts read the codes, so
-// never rename one. A test checks that docs/verify.md has the same table.
+// never rename one. docs/reference/unknown-events.md is made from this list.
 
 export const UNKNOWN_REASONS = {
   queued: {
