@@ -86,6 +86,7 @@ export class Nights {
 
     // The operator covers the same range as the command in the check's log.
     const options: VerifyOptions = { since: '144h', meanwhile: () => traffic.writeNext() }
+    // Without a new message in each queue, the counts would prove the loss, and `verify` would list the queued events too.
     await traffic.writeNext()
     await system.verify(when, lost, options)
     await system.resend(when, options)

@@ -135,6 +135,14 @@ it('names only the events that are older than everything in a busy queue', async
   })
 })
 
+it('also lists the queued events if the count proves the loss, and says how many are certainly lost', async () => {
+  const events = [eventOf('lost', 3 * HOUR), eventOf('waits')]
+  expect(await reconcile(events, { ...BUSY, queued: () => 1 })).toMatchObject({
+    missing: ['lost', 'waits'],
+    lostAtLeast: 1,
+  })
+})
+
 it('lets an undelivered message explain only one of the old events', async () => {
   const events = [eventOf('a', 4 * HOUR), eventOf('b', 3 * HOUR), eventOf('waits')]
   expect(await reconcile(events, { ...BUSY, backlog: { undelivered: 1 } })).toMatchObject({
