@@ -192,10 +192,11 @@ export class DeadLetters {
       const cut = groups.filter(([, group]) => isInDoubt || group.length >= SHOWN_AT_ONCE)
       const unseen = Math.max(hidden, isCut || isInDoubt ? 1 : 0)
       const isLagging = !isCut && comparison.isLagging
+      // A long queue and a FIFO group always have unseen messages. There, only messages in flight show another reader.
+      const expectsUnseen = isCut || (isFifo && queued.size > 0)
       const found = {
         queued,
-        // A long queue and a FIFO group always have unseen messages.
-        mayHideAny: unseen > 0 && (isCut || (isFifo && queued.size > 0) ? wasInFlight : true),
+        mayHideAny: unseen > 0 && (!expectsUnseen || wasInFlight),
         hasEnough: hasEnough(),
         unseen,
         counted,
