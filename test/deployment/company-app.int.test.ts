@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import * as constructs from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { groupBy } from '../../lib/util/collections.js'
 import { RELEASES, recorded, releaseConstructs } from '../support/earlier-releases.js'
 import { asTemplate } from './cloudformation/deployed-template.js'
 import { schemaErrors, unsettableProperties } from './cloudformation/schemas.js'
@@ -36,13 +37,23 @@ function invalidProperties(templates: Templates): string[] {
   ]
 }
 
-const apps = RELEASES.map((version) => {
+const recordings = RELEASES.map((version) => {
   const before: Recording = JSON.parse(recorded(version, COMPANY_FILE))
-  let templates: Templates | undefined
-  return { version, before, today: () => (templates ??= synthesiseCompanyApp(constructs, before.shape)) }
+  return { version, before }
 })
 
-describe.each(apps)("a company's app that was full with $version", ({ version, before, today }) => {
+/** Releases that filled the same app share its templates. */
+const shapes = [...groupBy(recordings, ({ before }) => JSON.stringify(before.shape))].map(
+  ([shape, group]) => {
+    let templates: Templates | undefined
+    const today = () => (templates ??= synthesiseCompanyApp(constructs, JSON.parse(shape)))
+    return { group, versions: group.map(({ version }) => version).join(', '), today }
+  },
+)
+
+const apps = shapes.flatMap(({ group, today }) => group.map((recording) => ({ ...recording, today })))
+
+describe.each(shapes)("a company's app that was full with $versions", ({ today }) => {
   it("passes the CDK's validation, and has only properties that CloudFormation knows", () => {
     expect(invalidProperties(today())).toEqual([])
   })
@@ -50,7 +61,9 @@ describe.each(apps)("a company's app that was full with $version", ({ version, b
   it("stays within AWS's limits", () => {
     expect(passedLimits(today())).toEqual([])
   })
+})
 
+describe.each(apps)("a company's app that is upgraded from $version", ({ version, before, today }) => {
   it('keeps its resources', () => {
     expect(replacedResources(before, summarise(today()), GIVES_WAY)).toEqual([])
   })
