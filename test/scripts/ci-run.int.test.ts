@@ -14,7 +14,7 @@ function runCi(args: readonly string[], behaviour = '') {
   for (const folder of ['test', 'local']) symlinkSync(resolve(folder), join(cwd, folder))
   mkdirSync(bin, { recursive: true })
   writeFileSync(log, '')
-  for (const name of ['npm', 'npx', 'tar', 'java', 'curl', 'chromium'])
+  for (const name of ['npm', 'npx', 'tar', 'java', 'curl', 'chromium', 'micromamba'])
     writeFileSync(join(bin, name), `#!/bin/sh\necho "${name} $*" >>"${log}"\n${behaviour}\n`, { mode: 0o755 })
   const env = { PATH: `${bin}:${process.env['PATH']}` }
   const { status, stdout, stderr } = spawnSync('bash', ['.ci/run', ...args], { cwd, env, encoding: 'utf8' })
@@ -49,6 +49,23 @@ it('runs one shard after a synth, and nothing else', () => {
     'npm run --silent pretest',
     'npm run test:integration -- --shard 2/4',
   ])
+})
+
+const PRINT_NODE = 'case "$*" in *test*) echo "$* on $(node --version)"; esac'
+
+it("runs the long steps on Node 24, and the README's commands on the machine's Node", () => {
+  const node = `#!/bin/sh\necho installed`
+  const install = `mkdir -p "$5/bin" && echo '${node}' >"$5/bin/node" && chmod +x "$5/bin/node"`
+  const { stdout } = runCi([], `if [ "$1" = create ]; then ${install}; fi; ${PRINT_NODE}`)
+  expect(stdout).toContain(`test on ${process.version}\n`)
+  expect(stdout).toContain('run test:integration -- on installed\n')
+})
+
+it("runs every step on the machine's Node if it cannot install another, and says so", () => {
+  const { status, stdout } = runCi([], `[ "$1" = create ] && exit 127; ${PRINT_NODE}`)
+  expect(status).toBe(0)
+  expect(stdout).toContain('Could not install Node 24')
+  expect(stdout).toContain(`run test:integration -- on ${process.version}\n`)
 })
 
 it('ends with the slowest test files, the slowest first', () => {
