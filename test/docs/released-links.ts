@@ -105,4 +105,10 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/verify.md#a-function-that-reads-the-dead-letters',
     'docs/verify.md#drop-what-is-missing',
   ],
+  '0.8.0': [
+    'docs/deploying.md#log-classes',
+    'docs/sources.md#define-a-plain-event',
+    'docs/sources.md#duplicates-of-foreign-events',
+    'docs/verify.md#several-sources',
+  ],
 }
