@@ -64,6 +64,7 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/decisions/0031-consumer-alarms.md',
     'docs/deploying.md#a-full-stack',
     'docs/leftovers.md',
+    'docs/leftovers.md#permissions',
     'docs/operations.md',
     'docs/operations.md#consumer-new-dead-letters',
     'docs/operations.md#consumer-stalled',
@@ -106,7 +107,9 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/verify.md#drop-what-is-missing',
   ],
   '0.8.0': [
+    'docs/cost.md',
     'docs/deploying.md#log-classes',
+    'docs/sources.md',
     'docs/sources.md#define-a-plain-event',
     'docs/sources.md#duplicates-of-foreign-events',
     'docs/verify.md#several-sources',
