@@ -51,21 +51,22 @@ it('runs one shard after a synth, and nothing else', () => {
   ])
 })
 
-const PRINT_NODE = 'case "$*" in *test*) echo "$* on $(node --version)"; esac'
-
-it("runs the long steps on Node 24, and the README's commands on the machine's Node", () => {
-  const node = `#!/bin/sh\necho installed`
-  const install = `mkdir -p "$5/bin" && echo '${node}' >"$5/bin/node" && chmod +x "$5/bin/node"`
-  const { stdout } = runCi([], `if [ "$1" = create ]; then ${install}; fi; ${PRINT_NODE}`)
-  expect(stdout).toContain(`test on ${process.version}\n`)
-  expect(stdout).toContain('run test:integration -- on installed\n')
+it("runs the long steps on Node 24, and what a user runs first on the machine's Node", () => {
+  const install = `mkdir -p "$5/bin" && printf '#!/bin/sh\\necho installed' >"$5/bin/node" && chmod +x "$5/bin/node"`
+  const { stdout } = runCi([], `if [ "$1" = create ]; then ${install}; fi; echo "$(node --version): $*"`)
+  expect(stdout.match(/(?<=^installed: ).{1,26}/gm)?.toSorted()).toEqual([
+    'run test:integration --',
+    'tsx bench/index.ts --tiny',
+    'vitest run --config test/u',
+    'vitest run --project integ',
+  ])
+  expect(stdout).toContain(`${process.version}: run test:integration -- test/docs/getting-started`)
 })
 
 it("runs every step on the machine's Node if it cannot install another, and says so", () => {
-  const { status, stdout } = runCi([], `[ "$1" = create ] && exit 127; ${PRINT_NODE}`)
+  const { status, stdout } = runCi([], 'if [ "$1" = create ]; then exit 1; fi')
   expect(status).toBe(0)
-  expect(stdout).toContain('Could not install Node 24')
-  expect(stdout).toContain(`run test:integration -- on ${process.version}\n`)
+  expect(stdout).toContain(`The long steps ran on Node ${process.version},`)
 })
 
 it('ends with the slowest test files, the slowest first', () => {
