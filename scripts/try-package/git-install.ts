@@ -51,6 +51,8 @@ async function projectFor({ command, from }: Manager, folder: string, trial: Tri
     PATH: `${join(tools, 'node_modules/.bin')}${delimiter}${process.env['PATH']}`,
     npm_config_prefer_offline: 'true',
     npm_config_audit: 'false',
+    // Otherwise `npm run --silent` would also silence the reason for a failure.
+    npm_config_loglevel: 'warn',
     // Yarn 4 fails on the variables of Yarn 1.
     ...(from?.startsWith('yarn@')
       ? { YARN_REGISTRY: registry, YARN_DISABLE_SELF_UPDATE_CHECK: 'true' }
