@@ -1,5 +1,7 @@
-import { execFileSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { execFileSync, spawnSync } from 'node:child_process'
+import { mkdtempSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ENGINE_SYSTEMS, missingEngine } from '../../local/cloud/dynamodb/dynoxide.js'
 
@@ -36,6 +38,14 @@ it("npm scripts use only syntax that also works in Windows' cmd.exe", () => {
   const portable = /^(npm|node|tsx|vitest|tsc|biome|knip|cdk)( [\w./:=-]+| "[^"$%`]+")*$/
   const commands = Object.values<string>(scripts).flatMap((script) => script.split(' && '))
   expect(commands.filter((command) => !portable.test(command))).toEqual([])
+})
+
+// As root, pnpm sets such a folder. The `tsx` command would open a socket in it, and Node 24 rejects a path that long.
+it('the build of a git install can start if the temporary folder has a long path', () => {
+  const env = { ...process.env, TMPDIR: mkdtempSync(join(tmpdir(), 'long'.repeat(30))) }
+  const command = scripts.prepare.replace('scripts/build.ts', '--print 42')
+  const { stdout, stderr } = spawnSync(command, { shell: true, env, encoding: 'utf8' })
+  expect(stdout.trim(), stderr).toBe('42')
 })
 
 it('every file can be checked out on Windows and macOS', () => {
