@@ -43,9 +43,9 @@ it("npm scripts use only syntax that also works in Windows' cmd.exe", () => {
 // As root, pnpm sets such a folder. The `tsx` command would open a socket in it, and Node 24 rejects a path that long.
 it('the build of a git install can start if the temporary folder has a long path', () => {
   const env = { ...process.env, TMPDIR: mkdtempSync(join(tmpdir(), 'long'.repeat(30))) }
-  const command = scripts.prepare.replace('scripts/build.ts', '--print 42')
+  const command = scripts.prepare.replace('scripts/build.ts', '--print process.platform')
   const { stdout, stderr } = spawnSync(command, { shell: true, env, encoding: 'utf8' })
-  expect(stdout.trim(), stderr).toBe('42')
+  expect(stdout.trim(), stderr).toBe(process.platform)
 })
 
 it('every file can be checked out on Windows and macOS', () => {
