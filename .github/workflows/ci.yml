@@ -30,6 +30,7 @@ jobs:
           - site
           - second-engine
           - demo
+          - tutorial
           - releases
           - bench
     steps:

@@ -61,11 +61,13 @@ it("runs the long steps on Node 24, and what a user runs first on the machine's 
     'vitest run --project integ',
   ])
   expect(stdout).toContain(`${process.version}: run test:integration -- test/docs/getting-started`)
+  expect(stdout).toContain('The long steps ran on Node installed,')
 })
 
 it("runs every step on the machine's Node if it cannot install another, and says so", () => {
   const { status, stdout } = runCi([], 'if [ "$1" = create ]; then exit 1; fi')
   expect(status).toBe(0)
+  expect(stdout).toContain('could not install Node 24')
   expect(stdout).toContain(`The long steps ran on Node ${process.version},`)
 })
 
