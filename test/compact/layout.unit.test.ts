@@ -150,6 +150,16 @@ describe('the prop', () => {
     expect(alarmsOf(template).has('iterator-age')).toBe(true)
   })
 
+  it("with `alarms: 'recommended'`, has the outbox's essential alarms and all of a consumer's", () => {
+    const [recommended, essential, all] = (['recommended', 'essential', 'all'] as const).map((alarms) =>
+      ours(withConsumers(1, () => ({ monitoring: { alarms } }))),
+    )
+    const isConsumers = ([id]: [string, unknown]) => id.startsWith('OutboxC0')
+    const isOutboxs = (entry: [string, unknown]) => !isConsumers(entry)
+    expect(recommended?.filter(isConsumers)).toEqual(all?.filter(isConsumers))
+    expect(recommended?.filter(isOutboxs)).toEqual(essential?.filter(isOutboxs))
+  })
+
   it('also gives a monitoring of your own the essential alarms', () => {
     const { stack, outbox, template } = setUp(() => ({ monitoring: false }))
     new OutboxMonitoring(stack, 'Watch', { outbox })

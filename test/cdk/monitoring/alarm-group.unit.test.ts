@@ -133,7 +133,7 @@ describe("`alarms: 'essential'`", () => {
 })
 
 it.each([['minimal'], [false], [['essential']]])('refuses `alarms: %j`', (alarms) => {
-  const error = "Expected `alarms` to be 'essential' or 'all', got "
+  const error = "Expected `alarms` to be 'recommended', 'essential' or 'all', got "
   expect(() => setUp({ alarms } as never)).toThrow(error)
   expect(() => setUpDefinedConsumer(shipping, { monitoring: { alarms } })).toThrow(error)
 })
