@@ -7,9 +7,9 @@ import { eventWith } from './validated-event.js'
 /** What the current request adds to its events. The outbox's `requestContext` function returns it. */
 export interface RequestContext {
   /** Extra information for consumers, such as the tenant. The rules of `create` apply to it. @default - none */
-  readonly context?: Readonly<Record<string, string>>
+  readonly context?: Readonly<Record<string, string>> | undefined
   /** An ID shared by a whole chain of events, such as the request's ID. @default - the transaction assigns one */
-  readonly correlationId?: string
+  readonly correlationId?: string | undefined
 }
 
 /** The request and the trace in which a transaction or a batch started. */
