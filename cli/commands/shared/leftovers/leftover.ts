@@ -1,4 +1,5 @@
 import type { InboxTable } from '../../../../lib/consumer/inbox/inbox-store.js'
+import { PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { inlineCommand } from '../../printed-command.js'
 import { shellWord } from '../../text.js'
 
@@ -54,6 +55,9 @@ export function reportedUntil({ inboxes, leftAt }: Leftover): number {
 export function isRecoverable({ kind }: Leftover): boolean {
   return kind !== 'notices' && kind !== 'archive'
 }
+
+/** A former table may hold the app's own items, so no command advises deleting the whole table. */
+export const DELETE_OUTBOX_ITEMS: string = `delete its items whose key begins with ${PARTITION_PREFIX}`
 
 /** The events of any other kind go back to the outbox's table. */
 export function goesToConsumer({ kind }: Leftover): boolean {

@@ -85,6 +85,12 @@ it("its events are a problem while only the app's own function reads its stream"
   })
 })
 
+it("neither command advises deleting it, because it may hold the app's own items", async () => {
+  const [unsent, published] = [await look({ rows: [ROW] }), await look({})]
+  const advice = JSON.stringify([unsent, published.gaps]).match(/delete [^.;,"]+/gi)
+  expect(advice).toEqual(Array(3).fill('delete its items whose key begins with OUTBOX#'))
+})
+
 it('they are not if another outbox reads it', async () => {
   const reader = filtering('{"dynamodb":{"NewImage":{"obShard":{"S":[{"prefix":"P#us-east-1#"}]}}}}')
   expect(await look({ rows: [ROW], reader })).toMatchObject({ result: 'ok', gaps: [], notChecked: 1 })
