@@ -1,0 +1,107 @@
+// Builds the production stack that each release's guide taught, with that release's constructs and with today's.
+// The code comes from the guide in the release's commit, so recording a release adds its stack.
+
+import { readFileSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { fullDiff, ResourceImpact } from '@aws-cdk/cloudformation-diff'
+import { App, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { defineConsumer } from 'serverless-outbox'
+import * as today from 'serverless-outbox/cdk'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { runSample } from '../docs/stack-samples.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { checkOut, RELEASES, releaseConstructs } from '../support/earlier-releases.js'
+import { orderPaid } from '../support/events.js'
+
+const GUIDE = 'docs/guide/08-deploy.md'
+/** The stack is made of the first block that has each text. */
+const SAMPLES = ['new TransactionalOutbox(', 'outbox.grantOnCall(']
+
+function readReleasedGuide(version: string): string {
+  const folder = checkOut(version, [GUIDE])
+  try {
+    return readFileSync(join(folder, GUIDE), 'utf8')
+  } finally {
+    rmSync(folder, { recursive: true })
+  }
+}
+
+function extractStackCode(guide: string): string {
+  const blocks = guide.match(/(?<=^```ts$).*?(?=^```$)/gms) ?? []
+  return SAMPLES.map((text) => {
+    const block = blocks.find((code) => code.includes(text))
+    if (block === undefined) throw new Error(`Expected the production stack in ${GUIDE}, with \`${text}\``)
+    return block.replace(/^import .*$/gm, '')
+  }).join('\n')
+}
+
+function synthesise(guide: string, { TransactionalOutbox }: typeof today): Template {
+  // The name is long, so that the names which are made from it get shortened.
+  const stack = new Stack(new App(), 'Production-OrderService-Europe')
+  const outbox = runSample<today.TransactionalOutbox>(stack, `${extractStackCode(guide)}\nreturn outbox`, {
+    TransactionalOutbox,
+    ordersFunction: handlerFunction(stack, 'Orders'),
+    shippingFunction: handlerFunction(stack, 'Shipping'),
+    shipping: defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' }),
+    shipments: new TableV2(stack, 'Shipments', {
+      partitionKey: { name: 'pk', type: AttributeType.STRING },
+      sortKey: { name: 'sk', type: AttributeType.STRING },
+      timeToLiveAttribute: 'expiresAt',
+    }),
+  })
+  // A second consumer brings the other kind of inbox, and shares a compact stack's keeper.
+  outbox.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'outside' }), {
+    handler: handlerFunction(stack, 'Mail'),
+  })
+  return Template.fromStack(stack)
+}
+
+const logicalIds = (template: Template): string[] => Object.keys(template.toJSON()['Resources']).sort()
+
+/** The policies of the app's own roles and functions. */
+function grantedPolicies(template: Template): [string, unknown][] {
+  return ['AWS::IAM::Policy', 'AWS::IAM::ManagedPolicy']
+    .flatMap((type) => Object.entries(template.findResources(type)))
+    .filter(([id]) => /^(OnCall|Orders|Shipping|Mail)/.test(id))
+    .map(([id, policy]) => [id, policy['Properties']])
+}
+
+describe.each(RELEASES.slice(RELEASES.indexOf('0.7.0')))("the guide's production stack of %s", (version) => {
+  let before: Template
+  let after: Template
+  beforeAll(async () => {
+    const guide = readReleasedGuide(version)
+    before = synthesise(guide, await releaseConstructs(version))
+    after = synthesise(guide, today)
+  }, 120_000)
+
+  it('gains and loses no resource', () => {
+    expect(logicalIds(after)).toEqual(logicalIds(before))
+  })
+
+  it('has no resource replaced, so its data and the names of its roles and alarms stay', () => {
+    const replaced = Object.entries(fullDiff(before.toJSON(), after.toJSON()).resources.changes)
+      .filter(([, { changeImpact }]) =>
+        [ResourceImpact.WILL_REPLACE, ResourceImpact.MAY_REPLACE].includes(changeImpact),
+      )
+      .map(([id]) => id)
+    expect(replaced).toEqual([])
+  }, 60_000)
+
+  it('grants the same rights to the on-call role, the writer and the consumers', () => {
+    expect(JSON.stringify(grantedPolicies(before))).toContain('dynamodb:DescribeTable')
+    expect(grantedPolicies(after)).toEqual(grantedPolicies(before))
+  })
+})
+
+it("today's guide has a stack that this test can build once it is released", () => {
+  expect(logicalIds(synthesise(readFileSync(GUIDE, 'utf8'), today))).toContainEqual(
+    expect.stringMatching(/^OutboxVerifier/),
+  )
+}, 60_000)
+
+it('a release fails if its guide has no production stack', () => {
+  expect(() => synthesise('# Deploy', today)).toThrow('Expected the production stack')
+})
