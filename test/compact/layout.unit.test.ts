@@ -1,5 +1,5 @@
 import { App, CfnCondition, CfnResource, Duration, Fn, NestedStack, Stack } from 'aws-cdk-lib'
-import { Template } from 'aws-cdk-lib/assertions'
+import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Rule } from 'aws-cdk-lib/aws-events'
@@ -113,15 +113,27 @@ describe('the size', () => {
     expect(holders(three)).toEqual(holders(withConsumers(3, () => ({ compact: false }))))
   })
 
-  it('fails in a full stack instead of leaving out an alarm of a compact consumer', () => {
-    const limit = Object.keys(withConsumers(1).toJSON()['Resources']).length - 3
-    const { add, template } = setUp(
-      undefined,
-      new App({ context: { '@aws-cdk/core:stackResourceLimit': limit } }),
-    )
-    add('C0')
-    expect(template).toThrow(/is greater than allowed maximum/)
+  it('is two more alarms for each consumer with the recommended set, so 22 fit in a stack', () => {
+    const template = withConsumers(3, () => ({ monitoring: { alarms: 'recommended' } }))
+    expect([ours(template).length, alarmsOf(template).size]).toEqual([98, 27])
+    const ids = Object.keys(template.toJSON()['Resources'])
+    const each = ids.filter((id) => /^(Outbox)?C2/.test(id)).length
+    expect(3 + Math.floor((500 - ids.length) / each)).toBe(22)
   })
+
+  it.each([undefined, 'recommended'] as const)(
+    'fails in a full stack instead of leaving out an alarm of a compact consumer, with `alarms: %s`',
+    (alarms) => {
+      const props = () => ({ monitoring: { alarms } })
+      const limit = Object.keys(withConsumers(1, props).toJSON()['Resources']).length - 3
+      const { add, template } = setUp(
+        props,
+        new App({ context: { '@aws-cdk/core:stackResourceLimit': limit } }),
+      )
+      add('C0')
+      expect(template).toThrow(/is greater than allowed maximum/)
+    },
+  )
 })
 
 describe('the prop', () => {
@@ -158,6 +170,19 @@ describe('the prop', () => {
     const isOutboxs = (entry: [string, unknown]) => !isConsumers(entry)
     expect(recommended?.filter(isConsumers)).toEqual(all?.filter(isConsumers))
     expect(recommended?.filter(isOutboxs)).toEqual(essential?.filter(isOutboxs))
+  })
+
+  it.each<[TransactionalOutboxProps, number]>([
+    [{}, 1],
+    [{ monitoring: { alarms: 'essential' } }, 0],
+    [{ monitoring: { alarms: 'recommended' } }, 0],
+    [{ compact: false }, 0],
+  ])('with %j, gives an app %i note about the recommended alarms', (props, count) => {
+    const { stack, add } = setUp(() => props)
+    for (const name of ['Books', 'Mail']) add(name)
+    const notes = Annotations.fromStack(stack).findInfo('*', Match.stringLikeRegexp("alarms: 'recommended'"))
+    expect(notes).toHaveLength(count)
+    expect(warningsOf(stack)).toEqual([])
   })
 
   it('also gives a monitoring of your own the essential alarms', () => {
@@ -350,6 +375,21 @@ describe('consumer-stalled', () => {
     },
   )
 
+  it('with the recommended alarms, stays free for a disconnection while an event keeps failing', () => {
+    const { add, template } = setUp(() => ({ monitoring: { alarms: 'recommended' } }))
+    add('Shipping')
+    const alarms = alarmsOf(template())
+    const report = (minute: number) => ({
+      ...failure(minute),
+      ...(minute >= 300 && { ...crash(), [CONSUMER_METRIC.disconnected]: 1 }),
+    })
+    const states = ['failing', 'crashing', 'stalled'].map((name) => {
+      const { at } = tried(alarms.get(`consumer-${name}`), 5, report)
+      return `${name}: ${at(290).state}, ${at(360).state}`
+    })
+    expect(states).toEqual(['failing: ALARM, ALARM', 'crashing: OK, ALARM', 'stalled: OK, ALARM'])
+  })
+
   it('ignores two crashes, and a failure that a retry cures', () => {
     expect(
       tried(usual, 5, (minute) => (minute < 10 ? { ...crash(), ...failure(minute) } : {})).isQuiet(),
@@ -358,7 +398,7 @@ describe('consumer-stalled', () => {
 
   it('names each cause, and the log lines of a failing event', () => {
     expect(descriptionText(usual?.AlarmDescription ?? '')).toMatch(
-      /keeps crashing \(value 5\) or keeps failing for an event \(value 6\).*\$\.outcome = "failed"/,
+      /keeps crashing \(value 5\) or keeps failing for an event or lost a write to a missing await \(value 6\).*\$\.outcome = "failed"/,
     )
   })
 })
