@@ -46,7 +46,7 @@ export function outboxStack(
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'shop.orders',
     ...(layout === 'compact'
-      ? { compact: true, monitoring: { topic } }
+      ? { compact: true, monitoring: { topic, alarms: 'recommended' } }
       : { monitoring: { topic, alarms: layout } }),
   })
   outbox.grantReadWrite(appFunction(stack, 'Writer', codeOf('transact-with-key')))

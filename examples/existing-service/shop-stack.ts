@@ -37,7 +37,7 @@ export class ShopStack extends Stack {
       source: 'shop.baskets',
       eventBus,
       compact: true,
-      monitoring: { topic },
+      monitoring: { topic, alarms: 'recommended' },
     })
     outbox.grantWrite(checkout)
 

@@ -19,7 +19,7 @@ export class NotesStack extends Stack {
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'notes',
       compact: true,
-      monitoring: { topic },
+      monitoring: { topic, alarms: 'recommended' },
     })
     const writer = this.#function('Writer', 'writer.ts')
     // Transactions and reads. `grantWrite` alone allows no reads.

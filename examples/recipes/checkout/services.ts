@@ -15,7 +15,7 @@ export function addStockService(stack: Stack, handler: IFunction, topic: ITopic)
     source: 'stock',
     eventBus,
     compact: true,
-    monitoring: { topic },
+    monitoring: { topic, alarms: 'recommended' },
   })
   outbox.guardEventBus()
 
@@ -25,7 +25,7 @@ export function addStockService(stack: Stack, handler: IFunction, topic: ITopic)
     handler,
     inbox: { table: outbox.table },
     compact: true,
-    monitoring: { topic },
+    monitoring: { topic, alarms: 'recommended' },
   })
   outbox.grantReadWrite(handler)
 }
@@ -41,7 +41,7 @@ export function addShopService(
     source: 'shop',
     eventBus,
     compact: true,
-    monitoring: { topic },
+    monitoring: { topic, alarms: 'recommended' },
   })
   outbox.guardEventBus()
 
@@ -53,7 +53,7 @@ export function addShopService(
     handler: managers.fromStock,
     inbox,
     compact: true,
-    monitoring: { topic },
+    monitoring: { topic, alarms: 'recommended' },
   })
   for (const manager of Object.values(managers)) outbox.grantReadWrite(manager)
   return outbox

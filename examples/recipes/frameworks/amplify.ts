@@ -19,7 +19,7 @@ export function addToAmplify(backend: Backend): void {
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'notes',
     compact: true,
-    monitoring: { topic },
+    monitoring: { topic, alarms: 'recommended' },
   })
   outbox.grantReadWrite(backend.writer.resources.lambda)
 

@@ -14,7 +14,7 @@ export class OutboxStack extends Stack {
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'notes',
       compact: true,
-      monitoring: { topic },
+      monitoring: { topic, alarms: 'recommended' },
     })
     const policy = new ManagedPolicy(this, 'WriterPolicy')
     outbox.grantReadWrite(policy)
