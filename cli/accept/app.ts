@@ -76,7 +76,7 @@ export function synthesise(
     }
   }
   const assembly = app.synth().directory
-  // Synth adds the nightly check's policies.
+  // Synth adds the hourly check's policies.
   const resourceTypes = listResources(stack).map((resource) => resource.cfnResourceType)
   return { ...suite, stackName, assembly, resourceTypes, buckets }
 }

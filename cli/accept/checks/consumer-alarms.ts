@@ -5,7 +5,7 @@ import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { Check, CheckContext } from '../check.js'
 import { isFiring, METRIC_DELAY, readAlarms, readMetric, stateOf } from './cloudwatch.js'
 import { overtaking } from './consumers.js'
-import { poll, shared } from './context.js'
+import { type Patience, poll, shared } from './context.js'
 import { receiveMessage, waitForCount, waitForMessage } from './queues.js'
 import { FAILURES } from './retries.js'
 
@@ -49,7 +49,7 @@ function isCounted(context: CheckContext, alarm: MetricAlarm, id: string): Promi
 }
 
 /** An alarm is evaluated every minute. */
-const EVALUATION = { within: 180, every: 20 }
+export const EVALUATION: Patience = { within: 180, every: 20 }
 
 function firingCheck(
   name: string,

@@ -7,7 +7,6 @@ import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
 import { KEEPER_CHECKS } from './keeper.js'
-import { NIGHTLY_CHECK } from './nightly.js'
 import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
@@ -18,6 +17,7 @@ import { RETRY_CHECKS } from './retries.js'
 import { STACK_EVENT_RULE, STACK_EVENT_VARIABLES } from './stack-events.js'
 import { STREAM_CHECKS } from './stream.js'
 import { TABLE_CHECKS } from './table.js'
+import { VERIFIER_CHECKS } from './verifier.js'
 
 /** The checks of the stack in `../stack.ts`. Any selection of them can run together, but only once per deployment. */
 export const CHECKS: readonly Check[] = [
@@ -36,7 +36,7 @@ export const CHECKS: readonly Check[] = [
   PURGE_METRIC,
   ...KEEPER_CHECKS,
   ...PAUSE_CHECKS,
-  NIGHTLY_CHECK,
+  ...VERIFIER_CHECKS,
   STACK_EVENT_VARIABLES,
   STACK_EVENT_RULE,
   ...REDEPLOYMENT_CHECKS,

@@ -7,32 +7,30 @@ import {
   PutTargetsCommand,
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
-import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { parseRuleArn } from '../../../lib/util/rule-arn.js'
 import { CannotRun, type Check, type CheckContext } from '../check.js'
-import { METRIC_DELAY } from './cloudwatch.js'
-import { alarmOf, valuesOf } from './consumer-alarms.js'
+import { isFiring, METRIC_DELAY, stateOf } from './cloudwatch.js'
+import { alarmOf, EVALUATION, valuesOf } from './consumer-alarms.js'
 import { type Patience, poll, shared } from './context.js'
 import { SETTLE_TIME } from './probe.js'
+import { invokeScheduled } from './schedules.js'
 
 const DEPENDENTS = [
   'lib/destination/connection-check.ts',
   'lib/cdk/consumer/connection.ts',
+  'lib/cdk/consumer/keeper-function.ts',
   'docs/guarantees.md',
 ]
 
-type Consumer = 'Standard' | 'Disconnected'
+/** `Standard` has its own keeper, and the other two share one. */
+type Consumer = 'Standard' | 'Verified' | 'Disconnected'
 
 /** A metric that exists shows a new value sooner than its first. */
 const NEXT_VALUE: Patience = { ...METRIC_DELAY, within: 180 }
 
-/** Its schedule would take longer than the run. */
-async function runKeeper({ client, clock, output }: CheckContext, consumer: Consumer): Promise<void> {
-  const command = new InvokeCommand({ FunctionName: output(`${consumer}Keeper`) })
-  await clock.sleep(SETTLE_TIME)
-  const { FunctionError, Payload } = await client(LambdaClient).send(command)
-  if (FunctionError !== undefined)
-    throw new CannotRun(`The keeper of ${consumer} failed. ${Payload?.transformToString()}`)
+async function runKeeper(context: CheckContext, keeper: 'Standard' | 'Shared'): Promise<void> {
+  await context.clock.sleep(SETTLE_TIME)
+  await invokeScheduled(context, `${keeper}KeeperSchedule`, 'RequestResponse')
 }
 
 /** How many runs have found a fault, according to the metric that `consumer-stalled` reads. */
@@ -43,7 +41,7 @@ async function reports(context: CheckContext, consumer: Consumer): Promise<numbe
 
 async function isReported(context: CheckContext, patience: Patience): Promise<boolean> {
   const before = await reports(context, 'Disconnected')
-  await runKeeper(context, 'Disconnected')
+  await runKeeper(context, 'Shared')
   return poll(context, patience, async () => (await reports(context, 'Disconnected')) > before, Boolean)
 }
 
@@ -73,35 +71,55 @@ const lostTarget = shared(async (context): Promise<boolean> => {
 /** Long enough for the reports of other runs to show, once one has. Milliseconds. */
 const LATE_REPORTS = 60_000
 
+const BOTH_REPORTED = 'both reported'
+
+/** Breaks the rule in two ways, and says what the keeper reported. The rule stays disabled. */
+const brokenRule = shared(async (context): Promise<string> => {
+  if (!(await lostTarget(context))) return 'the lost target was not reported'
+  await context.clock.sleep(LATE_REPORTS)
+  const { EventBusName, Rule: Name } = ruleOf(context)
+  await context.client(EventBridgeClient).send(new DisableRuleCommand({ EventBusName, Name }))
+  return (await isReported(context, NEXT_VALUE)) ? BOTH_REPORTED : 'the disabled rule was not reported'
+})
+
 export const KEEPER_CHECKS: readonly Check[] = [
   {
     id: 'keeper-rule-broken',
     kind: 'requirement',
     assumption:
-      "A keeper may read its consumer's rule. It reports a lost target and a disabled rule in the metric that the alarm reads.",
+      "A shared keeper finds a consumer's rule in its schedule's input, and may read it. It reports a lost target and a disabled rule in the metric that the alarm reads.",
     dependents: DEPENDENTS,
-    expected: 'both reported',
-    run: async (context) => {
-      if (!(await lostTarget(context))) return 'the lost target was not reported'
-      await context.clock.sleep(LATE_REPORTS)
-      const { EventBusName, Rule: Name } = ruleOf(context)
-      await context.client(EventBridgeClient).send(new DisableRuleCommand({ EventBusName, Name }))
-      return (await isReported(context, NEXT_VALUE)) ? 'both reported' : 'the disabled rule was not reported'
-    },
+    expected: BOTH_REPORTED,
+    run: brokenRule,
   },
   {
     id: 'keeper-rule-intact',
     kind: 'requirement',
     assumption:
-      "A keeper finds its consumer's queue among the targets of a working rule, and reports nothing.",
+      "A keeper finds its consumer's queue among the targets of a working rule, and reports nothing, even if it also serves a disconnected consumer.",
     dependents: DEPENDENTS,
     expected: 'nothing reported',
     run: async (context) => {
       const [reportsShow] = await Promise.all([lostTarget(context), runKeeper(context, 'Standard')])
       await context.clock.sleep(LATE_REPORTS)
-      if ((await reports(context, 'Standard')) > 0) return 'reported as disconnected'
+      for (const consumer of ['Standard', 'Verified'] as const)
+        if ((await reports(context, consumer)) > 0) return `${consumer} reported as disconnected`
       if (!reportsShow) throw new CannotRun('A broken rule is not reported either. See keeper-rule-broken.')
       return 'nothing reported'
+    },
+  },
+  {
+    id: 'alarm-consumer-disconnected',
+    kind: 'requirement',
+    assumption:
+      "CloudWatch can evaluate a compact consumer's merged alarm, which fires after two reports of a broken rule.",
+    dependents: ['lib/cdk/monitoring/stalled-alarm.ts', 'docs/alarms.md'],
+    expected: 'ALARM',
+    run: async (context) => {
+      if ((await brokenRule(context)) !== BOTH_REPORTED)
+        throw new CannotRun('The broken rule was not reported twice. See keeper-rule-broken.')
+      const alarm = await poll(context, EVALUATION, () => alarmOf(context, 'DisconnectedStalled'), isFiring)
+      return stateOf(alarm, 'ALARM')
     },
   },
 ]
