@@ -2,13 +2,7 @@
 // JSON and files with Windows line endings. Your own data, such as an aggregate's ID, is never tidied.
 
 import { InvalidArgumentError, Option } from 'commander'
-
-const AROUND_A_VALUE = /^[\s\p{Cf}"'`‘’“”]+|[\s\p{Cf}"'`‘’“”,;]+$/gu
-
-/** Removes the spaces, invisible characters and quotes around a value, and a comma after it. */
-export function tidy(text: string): string {
-  return text.replace(AROUND_A_VALUE, '')
-}
+import { isAwsRegion, isHttpUrl, tidy } from './input-text.js'
 
 /** CloudFormation's own error for an empty name, as from an unset shell variable, does not say which flag it means. */
 export function stackArgument(text: string): string {
@@ -23,34 +17,11 @@ export function nonEmpty(text: string): string {
   return text
 }
 
-const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
-
-export function isUuid(text: string): boolean {
-  return UUID.test(text)
-}
-
-/** Tidies an ID. A UUID is the same in either case, and the outbox and AWS write it in lower case. */
-export function uuidArgument(text: string): string {
-  const id = tidy(text)
-  return isUuid(id) ? id.toLowerCase() : id
-}
-
-/** Matches names such as us-east-1, us-gov-west-1, us-isob-east-1 and eusc-de-east-1. */
-const AWS_REGION = /^[a-z]{2,}(-[a-z]+)+-\d+$/i
-
-export function isAwsRegion(text: string): boolean {
-  return AWS_REGION.test(text)
-}
-
 /** Also accepts other names, such as `local`, because custom endpoints use them. */
 export function regionArgument(text: string): string {
   const region = tidy(text)
   if (!/^[a-z0-9-]+$/i.test(region)) throw new InvalidArgumentError('Expected a Region such as eu-west-1.')
   return isAwsRegion(region) ? region.toLowerCase() : region
-}
-
-export function isHttpUrl(text: string): boolean {
-  return URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)
 }
 
 /**

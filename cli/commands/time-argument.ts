@@ -1,5 +1,5 @@
 import { InvalidArgumentError } from 'commander'
-import { tidy } from './arguments.js'
+import { tidy } from './input-text.js'
 
 const FORMS =
   'Expected a time in UTC, such as 2026-11-30 or 2026-11-30T09:00Z, a time with an offset, such as ' +

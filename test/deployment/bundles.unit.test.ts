@@ -34,6 +34,10 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
     expect(matching(bundle, ...CDK, ...LOCAL)).toEqual([])
   })
 
+  it('contains no command-line parser', () => {
+    expect(matching(bundle, 'node_modules/commander/')).toEqual([])
+  })
+
   it("imports only Node's built-in modules", () => {
     const external = Object.values(bundle.metafile.outputs)
       .flatMap(({ imports }) => imports.filter((imported) => imported.external))

@@ -1,7 +1,8 @@
 // Finds the aggregate that a name without events may mean. The command never erases such an aggregate.
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { type AggregateName, aggregateArgument, isUuid, tidy, uuidArgument } from '../arguments.js'
+import { type AggregateName, aggregateArgument } from '../arguments.js'
+import { isUuid, tidy, uuidArgument } from '../input-text.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { eventsInTable } from '../shared/events/find-events.js'

@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
 import type { Fault } from '../../../local/cloud/index.js'
-import { countArgument, regionArgument, tidy } from '../arguments.js'
+import { countArgument, regionArgument } from '../arguments.js'
+import { tidy } from '../input-text.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import type { LocalOptions, Pairs } from './options.js'

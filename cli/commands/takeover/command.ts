@@ -1,6 +1,7 @@
 import { Command, InvalidArgumentError } from 'commander'
-import { isAwsRegion, regionArgument } from '../arguments.js'
+import { regionArgument } from '../arguments.js'
 import { runChange } from '../frame.js'
+import { isAwsRegion } from '../input-text.js'
 import { withOperateOptions } from '../options.js'
 import type { ExitCode, Terminal } from '../terminal.js'
 import type { TakeoverOptions } from './options.js'

@@ -1,12 +1,7 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
-import {
-  aggregateArgument,
-  bucketArgument,
-  countArgument,
-  regionArgument,
-  uuidArgument,
-} from '../../commands/arguments.js'
+import { aggregateArgument, bucketArgument, countArgument, regionArgument } from '../../commands/arguments.js'
+import { uuidArgument } from '../../commands/input-text.js'
 
 afterEach(() => vi.unstubAllEnvs())
 

@@ -3,8 +3,8 @@ import { isIPv6, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { HttpsProxyAgent } from 'https-proxy-agent'
 import { getProxyForUrl } from 'proxy-from-env'
-import { isHttpUrl } from '../../arguments.js'
 import { CliError, certificateFix } from '../../errors.js'
+import { isHttpUrl } from '../../input-text.js'
 
 /** Time-outs for connecting and for the response, in milliseconds. */
 export interface TimeLimits {

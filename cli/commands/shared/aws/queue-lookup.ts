@@ -1,6 +1,6 @@
 import { GetQueueUrlCommand, type SQSClient } from '@aws-sdk/client-sqs'
-import { isHttpUrl } from '../../arguments.js'
 import { CliError } from '../../errors.js'
+import { isHttpUrl } from '../../input-text.js'
 import { shellWord } from '../../text.js'
 
 /**

@@ -1,7 +1,7 @@
 // An ID may be pasted in upper case, in quotes or as a list. But a row that was written by hand can have any ID, so
 // each argument is looked up as it was typed, and only then in its tidy form.
 
-import { isUuid, uuidArgument } from '../../arguments.js'
+import { isUuid, uuidArgument } from '../../input-text.js'
 
 /** All IDs that the arguments could mean. */
 export function possibleIds(typed: readonly string[]): string[] {

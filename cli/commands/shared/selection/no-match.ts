@@ -1,4 +1,5 @@
-import { type AggregateName, tidy, uuidArgument } from '../../arguments.js'
+import type { AggregateName } from '../../arguments.js'
+import { tidy, uuidArgument } from '../../input-text.js'
 import { shellWord } from '../../text.js'
 import type { SelectedRow } from '../rows/row-summary.js'
 
