@@ -60,8 +60,11 @@ export function suggestOutboxCommand(words: string, isForeign: boolean = false):
   return isForeign ? `${inlineCommand(words, {})} on the publisher's stack` : inlineCommand(words)
 }
 
+/** `doctor` cannot tell when a fault began. Without `--since`, `verify` would overlook losses before the last day. */
+export const SINCE_THE_FAULT: string = '--since <time before the fault began>'
+
 export function sendMissedAdvice(isForeign?: boolean): string {
-  return `then find and send what it missed with ${suggestOutboxCommand('verify --resend', isForeign)}`
+  return `then find and send what it missed with ${suggestOutboxCommand(`verify --resend ${SINCE_THE_FAULT}`, isForeign)}`
 }
 
 /** The fix for a resource that was changed or deleted by hand. */

@@ -44,7 +44,7 @@ export async function waitForWorkers(
     return async () => {
       if ((await pausedSince(deployment, start)) !== since)
         throw new CliError(
-          `The pause ended meanwhile, so events may have gone out under the former source. Run the command again, and then ${inlineCommand('verify --resend')}`,
+          `The pause ended meanwhile, so events may have gone out under the former source. Run the command again, and then ${inlineCommand(`verify --resend --since ${new Date(Math.min(since, start)).toISOString()}`)}`,
         )
     }
   } catch (error) {

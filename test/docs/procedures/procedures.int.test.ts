@@ -321,6 +321,6 @@ it('`resume` says that a deployment has ended the pause', async () => {
   await type('npx outbox pause --stack Shop')
   await deploy({ tag: 'bbb222' })
   expect(await type('npx outbox resume --stack Shop')).toMatch(
-    /the relay's mapping, .*`outbox verify --stack Shop/,
+    /the relay's mapping, .*`outbox verify --since <time of the pause> --stack Shop/,
   )
 })

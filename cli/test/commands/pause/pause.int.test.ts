@@ -94,7 +94,9 @@ it('stops the sweeper first and starts it last, and keeps its schedule and its c
 
   expect(await run('resume --yes')).not.toContain('outbox verify')
   expect(await states()).toEqual(['Enabled', 'ENABLED'])
-  expect(await run('resume --yes')).toMatch(/is already running.*`outbox verify --stack Shop /s)
+  expect(await run('resume --yes')).toMatch(
+    /is already running.*`outbox verify --since <time of the pause> --stack Shop /s,
+  )
   expect(updates().join(' ')).toBe(
     'UpdateSchedule UpdateEventSourceMapping UpdateEventSourceMapping UpdateSchedule',
   )

@@ -282,7 +282,7 @@ describe('--resend', () => {
     })
     expect(await cli(['replay', '--resume', record.id, '--yes'])).toMatchObject({
       code: 1,
-      error: expect.stringContaining('verify --resend'),
+      error: expect.stringMatching(/verify --resend --since \d\S+Z --until \d\S+Z/),
     })
     await repair()
     expect(await effects('Mail', 'm')).toEqual([1, 2, 3])

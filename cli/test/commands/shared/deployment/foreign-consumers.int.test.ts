@@ -204,7 +204,7 @@ it("warns about the outbox's stack's consumers of other events, and about an old
   expect(code, text).toBe(0)
   expect(text).toMatch(/^warning firing alarms \S*Mail\S* is firing/)
   expect(text).toMatch(
-    /warning connections No enabled rule .* to Mail.*\n.*`outbox verify --resend` on the publisher's/,
+    /warning connections No enabled rule .* to Mail.*\n.*`outbox verify --resend --since <[^>]+>` on the publisher's/,
   )
   expect(text).toContain('warning consumers Mail has 1 dead letter')
   // The name alone would choose the outbox's own `Audit`.
