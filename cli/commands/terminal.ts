@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { createInterface } from 'node:readline/promises'
 import type { Writable } from 'node:stream'
 import type { Clock } from '../../lib/util/clock.js'
@@ -124,6 +125,13 @@ export async function terminalQuestion(
   }
 }
 
+const runningPlace: AsyncLocalStorage<() => Promise<string>> = new AsyncLocalStorage()
+
+/** Each confirmation that `work` asks for names this place: the account and Region that the change goes to. */
+export function withConfirmationPlace<Result>(describe: () => Promise<string>, work: () => Result): Result {
+  return runningPlace.run(describe, work)
+}
+
 /**
  * Asks for confirmation. Print the plan first, with `terminal.error`.
  *
@@ -140,7 +148,10 @@ export async function confirmed(
     throw new CliError(
       'Nothing was done, because there is no terminal to confirm in. Use --yes to go ahead, or --dry-run to preview',
     )
-  const answer = await terminal.ask(`${printable(question)}? [y/N] `)
+  const place = await runningPlace.getStore()?.()
+  const answer = await terminal.ask(
+    `${printable(place === undefined ? question : `${question} (${place})`)}? [y/N] `,
+  )
   return /^y(es)?$/i.test(answer.trim())
 }
 

@@ -51,7 +51,7 @@ export async function accept(options: AcceptOptions, surroundings: Surroundings)
     const plan = await makePlan(folder, surroundings)
     for (const line of planLines(plan, target)) terminal.error(line)
     if (options.dryRun) return EXIT_CODE.done
-    const question = `Create these in account ${target.account}`
+    const question = `Create these in account ${target.account}, ${target.region}`
     if (signal.aborted || !(options.local || (await confirmed(terminal, question, options)))) {
       terminal.error('Nothing was created.')
       return EXIT_CODE.failed

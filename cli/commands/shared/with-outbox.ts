@@ -8,10 +8,11 @@ import type { AggregateName } from '../arguments.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { withCommandTarget } from '../printed-command.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import { EXIT_CODE, type ExitCode, type Terminal, withConfirmationPlace } from '../terminal.js'
 import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
 import { findOutbox, OnlyConsumers, type OutboxResources } from './aws/find-outbox.js'
+import { warnOfIgnoredVariables } from './aws/ignored-variables.js'
 import { assertTableKeys } from './aws/table-keys.js'
 import { selectRows } from './rows/select-rows.js'
 
@@ -34,9 +35,11 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   { usesKeys = true, withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
   return withCommandTarget(options, async () => {
-    let clients: AwsClients | undefined
+    let close: (() => void) | undefined
     try {
-      clients = awsClients(await awsPlace(options))
+      await warnOfIgnoredVariables(options, terminal)
+      const clients = awsClients(await awsPlace(options))
+      close = clients.close
       // Checks the Region's spelling first, because CloudFormation would blame the credentials.
       if (options.stack !== undefined) await clients.region()
       let outbox: OutboxResources
@@ -45,19 +48,31 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       } catch (error) {
         const asksForOutbox = (options.outbox ?? options.table) !== undefined
         if (!(error instanceof OnlyConsumers) || withoutOutbox === undefined || asksForOutbox) throw error
-        return await withoutOutbox(clients, error.stackName)
+        return await withConfirmationPlace(
+          () => describePlace(clients, error.account),
+          () => withoutOutbox(clients, error.stackName),
+        )
       }
       if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
-      if (options.aggregate === undefined) return await work(clients, outbox, options)
-      const aggregate = await resolveAggregate(clients, outbox, options.aggregate, terminal)
-      return await work(clients, outbox, { ...options, aggregate })
+      const aggregate =
+        options.aggregate && (await resolveAggregate(clients, outbox, options.aggregate, terminal))
+      return await withConfirmationPlace(
+        () => describePlace(clients, outbox.account),
+        () => work(clients, outbox, aggregate === undefined ? options : { ...options, aggregate }),
+      )
     } catch (error) {
       terminal.error(printable(errorLine(error, options)))
       return EXIT_CODE.failed
     } finally {
-      clients?.close()
+      close?.()
     }
   })
+}
+
+/** Leaves out the account if neither the stack nor the credentials name it, because STS may be out of reach. */
+async function describePlace({ dynamodb, region }: AwsClients, ofStack: string | undefined): Promise<string> {
+  const account = ofStack ?? (await dynamodb.config.credentials()).accountId
+  return account === undefined ? region() : `account ${account}, ${await region()}`
 }
 
 /** The outbox's own functions work with the stack's table and key names, so those need no check. */

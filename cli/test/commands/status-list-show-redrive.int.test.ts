@@ -333,7 +333,9 @@ describe('outbox redrive', () => {
       return ''
     })
     expect(no).toMatchObject({ code: 1, out: '', error: expect.stringMatching(/\nNothing was done\.\n$/) })
-    expect(questions).toEqual([`Redrive 3 events of ${outboxName}? [y/N] `])
+    expect(questions).toEqual([
+      `Redrive 3 events of ${outboxName} (account ${cloud.accountId}, ${cloud.region})? [y/N] `,
+    ])
     expect(await rowOf(events.bad1)).toMatchObject({ obStatus: 'DEAD' })
   })
 
