@@ -1,5 +1,4 @@
 import * as cloudformation from '@aws-sdk/client-cloudformation'
-import * as cloudwatch from '@aws-sdk/client-cloudwatch'
 import * as dynamodb from '@aws-sdk/client-dynamodb'
 import * as events from '@aws-sdk/client-eventbridge'
 import * as lambda from '@aws-sdk/client-lambda'
@@ -13,7 +12,6 @@ export type Stubs = Readonly<Record<string, (input: Input) => Promise<unknown>>>
 
 const SERVICES: Readonly<Record<string, { readonly module: object; readonly client: string }>> = {
   cloudformation: { module: cloudformation, client: 'CloudFormationClient' },
-  cloudwatch: { module: cloudwatch, client: 'CloudWatchClient' },
   dynamodb: { module: dynamodb, client: 'DynamoDBClient' },
   events: { module: events, client: 'EventBridgeClient' },
   lambda: { module: lambda, client: 'LambdaClient' },

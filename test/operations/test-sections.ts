@@ -122,10 +122,9 @@ async function fillPlaceholders(
   command: string,
   names: Readonly<Record<string, string>>,
 ): Promise<string> {
-  const { cloud, outboxName, tableName } = setup
+  const { cloud, tableName } = setup
   const known: Readonly<Record<string, string>> = {
     stack: 'Shop',
-    outbox: outboxName,
     table: tableName,
     region: cloud.region,
     now: new Date(cloud.clock.now()).toISOString(),
