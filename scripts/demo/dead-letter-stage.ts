@@ -1,5 +1,5 @@
 import type { Ledger, LocalCloud } from 'serverless-outbox/local'
-import { uuidv7 } from 'uuidv7'
+import { V7Generator } from 'uuidv7'
 import { orderPaid } from '../../examples/orders/events.js'
 import type { Item, Operator } from './operator.js'
 import type { Progress } from './output.js'
@@ -15,6 +15,7 @@ export class BrokenEvent {
   readonly #ledger: Ledger
   readonly #clock: LocalCloud['clock']
   #row: Item | undefined
+  #orderId = ''
   #intended = ''
 
   constructor(operator: Operator, ledger: Ledger, clock: LocalCloud['clock']) {
@@ -31,8 +32,10 @@ export class BrokenEvent {
     const [placed] = await this.#operator.rowsOf('Order', orderId)
     if (placed === undefined) throw new Error(`There is no event of order ${orderId} to copy`)
     const { metadata, data }: Detail = JSON.parse(String(placed['obDetail']))
-    const eventId = uuidv7()
+    // Commands look for an event near the time in its ID, so the ID must follow the cloud's clock.
+    const eventId = new V7Generator().generateOrResetWithTs(Math.floor(this.#clock.now())).toString()
     const occurredAt = new Date(this.#clock.now()).toISOString()
+    this.#orderId = orderId
     this.#intended = JSON.stringify({
       metadata: { ...metadata, eventId, eventType: orderPaid.type, aggregateVersion: 2, occurredAt },
       data: { paymentId: 'by phone', total: data.total },
@@ -52,6 +55,12 @@ export class BrokenEvent {
   /** Puts the brace back. */
   async repair(): Promise<void> {
     if (this.#row !== undefined) await this.#operator.repair(this.#row, this.#intended)
+  }
+
+  /** Returns its row, if the table still has it. */
+  async readRow(): Promise<Item | undefined> {
+    const rows = await this.#operator.rowsOf('Order', this.#orderId)
+    return rows.find(({ sk }) => sk === this.#row?.['sk'])
   }
 
   /** How often it arrived. */

@@ -55,6 +55,11 @@ describe('the example stack', () => {
     })
   })
 
+  it('archives its events in a bucket that survives the stack', () => {
+    const buckets = template.findResources('AWS::S3::Bucket')
+    expect(buckets['OutboxArchiveAAAD4773']?.['DeletionPolicy']).toMatch(/^Retain/)
+  })
+
   it('sends every alarm to its topic, and synthesises without a warning', () => {
     template.allResourcesProperties('AWS::CloudWatch::Alarm', {
       AlarmActions: [{ Ref: Match.stringLikeRegexp('^AlarmTopic') }],
