@@ -48,8 +48,8 @@ export function createDynamoDbService(
   return {
     backend: dynamoDbBackend({ engine, arns, tables, streams, timeToLive, expiry, tokens, gate, clock }),
     providers: [
-      tableProvider('AWS::DynamoDB::Table', engine, tables, timeToLive),
-      tableProvider('AWS::DynamoDB::GlobalTable', engine, tables, timeToLive),
+      tableProvider('AWS::DynamoDB::Table', engine, tables, timeToLive, spies.warn),
+      tableProvider('AWS::DynamoDB::GlobalTable', engine, tables, timeToLive, spies.warn),
     ],
     streams,
     keysOf,

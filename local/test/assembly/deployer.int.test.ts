@@ -166,6 +166,49 @@ it('a table keeps its rows when an index is added or removed, and rejects invali
   await expect(dynamodb.scan(scan)).rejects.toMatchObject({ name: 'ResourceNotFoundException' })
 })
 
+/** A table with one more index, whose key attributes have these key types. The first attribute is the table's own. */
+function tableWithIndex(IndexName: string, keyTypes: readonly string[], more: object = {}): object {
+  const { AttributeDefinitions: attributes, GlobalSecondaryIndexes: indexes } = TABLE.Properties
+  const KeySchema = keyTypes.map((KeyType, at) => ({ AttributeName: at === 0 ? 'sk' : `key${at}`, KeyType }))
+  const added = KeySchema.slice(1).map(({ AttributeName }) => ({ AttributeName, AttributeType: 'S' }))
+  return table({
+    AttributeDefinitions: [...attributes, ...added],
+    GlobalSecondaryIndexes: [...indexes, { IndexName, KeySchema, Projection: { ProjectionType: 'ALL' } }],
+    ...more,
+  })
+}
+
+async function indexNames(): Promise<readonly unknown[]> {
+  const { Table } = await new DynamoDB(cloud.clientConfig).describeTable({
+    TableName: cloud.physicalId('Table'),
+  })
+  return Table?.GlobalSecondaryIndexes?.map(({ IndexName }) => IndexName) ?? []
+}
+
+it.each([
+  ['two-sort', ['HASH', 'RANGE', 'RANGE'], 'can have the wrong order and items', ['by-owner', 'two-sort']],
+  [
+    'two-and-one',
+    ['HASH', 'HASH', 'RANGE'],
+    'can have the wrong order and items',
+    ['by-owner', 'two-and-one'],
+  ],
+  ['two-partition', ['HASH', 'HASH'], 'is left out', ['by-owner']],
+])('warns that the index %s with the keys %j %s', async (name, keyTypes, effect, indexes) => {
+  await deploy({ Table: tableWithIndex(name, keyTypes) })
+  expect(cloud.warnings().join()).toContain(`Index '${name}' of Table ${effect}`)
+  expect(cloud.warnings().join()).not.toContain('by-owner')
+  await deploy({ Table: tableWithIndex(name, keyTypes, { TableClass: 'STANDARD' }) })
+  expect(await indexNames()).toEqual(indexes)
+})
+
+it('leaves out an index with several sort attributes that is added to an existing table, and warns', async () => {
+  await deploy({ Table: table() })
+  await deploy({ Table: tableWithIndex('later', ['HASH', 'RANGE', 'RANGE']) })
+  expect(cloud.warnings().join()).toMatch(/Index 'later' of Table is left out.+Restart/)
+  expect(await indexNames()).toEqual(['by-owner'])
+})
+
 it('a queue keeps its messages in an update, and the outputs show the new queue after a replacement', async () => {
   await deploy(QUEUES)
   const sqs = new SQS(cloud.clientConfig)
