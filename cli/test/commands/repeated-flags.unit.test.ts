@@ -27,10 +27,15 @@ function valuesOf(command: string, flag: string): readonly [string, string] {
   return /-(since|until)$/.test(flag) ? ['1h', '2h'] : ['1', '2']
 }
 
-it('refuses a second value for every flag that is not repeatable', async () => {
-  const single = FLAGS.filter(({ isRepeatable }) => !isRepeatable)
-  expect(single.length).toBeGreaterThan(150)
-  for (const { args } of single) {
+const SINGLE = FLAGS.filter(({ isRepeatable }) => !isRepeatable)
+const COMMANDS = [...new Set(SINGLE.map(({ args }) => args[0]))]
+
+it('the help lists the flags that are not repeatable', () => {
+  expect(SINGLE.length).toBeGreaterThan(150)
+})
+
+it.each(COMMANDS)('%s refuses a second value for every flag that is not repeatable', async (command) => {
+  for (const { args } of SINGLE.filter(({ args }) => args[0] === command)) {
     const flag = args.at(-1) ?? ''
     const [first, second] = valuesOf(args[0] ?? '', flag)
     // `--help` comes last, so that no command runs if the repetition goes unnoticed.

@@ -85,11 +85,11 @@ it.each([
   ['Ctrl-D', '\u0004', ''],
 ])('terminalQuestion handles %s', async (_, keys, answer) => {
   const input = new PassThrough()
-  const output = new PassThrough()
+  const output = new Output()
   const answered = terminalQuestion('Do it? ', { input, output })
   input.write(keys)
   expect(await answered).toBe(answer)
-  expect(String(output.read())).toContain('Do it? ')
+  expect(output.lines.join('')).toContain('Do it? ')
 })
 
 it('escapes control characters in questions and error messages', async () => {
