@@ -29,7 +29,7 @@ export async function guideShop(mailUrl: string): Promise<App> {
         context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
       })
       const shop = new Stack(app, 'Shop')
-      const monitoring = { topic: new Topic(shop, 'Alarms') }
+      const monitoring = { topic: new Topic(shop, 'Alarms'), alarms: 'recommended' } as const
       const outbox = new TransactionalOutbox(shop, 'Outbox', {
         source: 'shop.orders',
         compact: true,

@@ -122,7 +122,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
           source: 'shop.baskets',
           eventBus,
           compact: true,
-          monitoring: { topic: new Topic(shared, 'Alarms') },
+          monitoring: { topic: new Topic(shared, 'Alarms'), alarms: 'recommended' },
         })
       : undefined
   outbox?.grantWrite(checkout)
