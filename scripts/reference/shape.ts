@@ -81,8 +81,9 @@ function rank(member: ClassMemberTypes): number {
 function isPublic(member: Member): boolean {
   // An `@internal` member is meant for this package only, although TypeScript lets anyone call it.
   if (memberName(member).startsWith('#') || hasTag(member, 'internal')) return false
-  // A `never` property only excludes a member of another type, so it is not documented.
-  if (Node.isPropertySignature(member) && member.getTypeNode()?.getText() === 'never') return false
+  // A property that can have no value only excludes a member of another type, so it is not documented.
+  if (Node.isPropertySignature(member) && /^(never|undefined)$/.test(member.getTypeNode()?.getText() ?? ''))
+    return false
   return !('getScope' in member) || member.getScope() === Scope.Public
 }
 
