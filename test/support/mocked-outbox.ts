@@ -7,7 +7,7 @@ import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynam
 import { type AwsClientStub, mockClient } from 'aws-sdk-client-mock'
 import { Outbox } from '../../lib/outbox/outbox.js'
 import type { OutboxOptions } from '../../lib/outbox/outbox-options.js'
-import type { TransactItem } from '../../lib/outbox/transaction.js'
+import type { TransactItem } from '../../lib/outbox/transact-item.js'
 
 export const REGION = 'eu-west-1'
 

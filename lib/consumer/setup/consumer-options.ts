@@ -182,7 +182,7 @@ export type TransactionalConsumerOptions = CommonOptions & {
    * How many times a handler may run in one delivery. It runs again, with a new `tx`, if one of its conditions fails or
    * another transaction was writing the same item. That is not logged or counted as a failure. So do your reads inside
    * the handler. It never runs again at once if it throws.
-   * @default 1
+   * @default - 10 for a `CONFLICT` after `tx.get`, and otherwise 1
    */
   readonly attempts?: number
 } & (
