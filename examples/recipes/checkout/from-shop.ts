@@ -1,6 +1,6 @@
 import { createConsumer, Outbox } from 'serverless-outbox'
+import { step } from './checkout.js'
 import { fromShop } from './consumers.js'
-import { step } from './manager.js'
 
 const outbox = Outbox.fromEnvironment()
 
