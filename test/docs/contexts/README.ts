@@ -9,6 +9,5 @@ export declare const onCallTopic: Topic
 export declare const ordersFunction: LambdaFunction
 export declare const shippingFunction: LambdaFunction
 export declare const shipments: TableV2
-export declare function shipmentOf(event: {
-  readonly data: { readonly total: number }
-}): Record<string, unknown>
+export declare const giftsFunction: LambdaFunction
+export declare const stockTable: TableV2
