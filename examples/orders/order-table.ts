@@ -1,4 +1,4 @@
-import { type DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
+import { type DynamoDBDocumentClient, GetCommand, type GetCommandOutput } from '@aws-sdk/lib-dynamodb'
 import { type Idempotency, isOutboxError, type Outbox, type Transaction } from 'serverless-outbox'
 import type { Order } from './order.js'
 import { OrderChanged, OrderNotFound, type Orders, type OrdersUnitOfWork } from './orders.js'
@@ -9,15 +9,15 @@ import { OrderChanged, OrderNotFound, type Orders, type OrdersUnitOfWork } from 
  *
  * Create one for each request. It runs only once, because a second transaction with the same key would count as a repeat.
  */
-export function ordersUnitOfWork(
-  outbox: Outbox,
-  client: DynamoDBDocumentClient,
-  table: string,
-  idempotency?: Idempotency,
-): OrdersUnitOfWork {
+export function ordersUnitOfWork(outbox: Outbox, idempotency?: Idempotency): OrdersUnitOfWork {
   const ordersIn = (tx: Transaction): Orders => ({
-    get: (orderId) => getOrder(client, table, orderId),
-    save: (order) => tx.put({ Item: { ...keyOf(order.orderId), ...order }, ...unchangedBefore(order) }),
+    get: async (orderId) => toOrder(orderId, await tx.get({ Key: keyOf(orderId) })),
+    save: (order) =>
+      tx.put({
+        Item: { ...keyOf(order.orderId), ...order },
+        // A new order was not read, so it needs a condition of its own.
+        ...(order.version === 1 && { ConditionExpression: 'attribute_not_exists(pk)' }),
+      }),
     publish: (event) => tx.publish(event),
   })
   let hasRun = false
@@ -36,6 +36,7 @@ export function ordersUnitOfWork(
   }
 }
 
+/** Reads an order outside a transaction. */
 export async function getOrder(
   client: DynamoDBDocumentClient,
   table: string,
@@ -44,20 +45,15 @@ export async function getOrder(
   const { Item } = await client.send(
     new GetCommand({ TableName: table, Key: keyOf(orderId), ConsistentRead: true }),
   )
-  if (Item === undefined) throw new OrderNotFound(`There is no order ${orderId}`)
-  const { pk, sk, ...order } = Item
+  return toOrder(orderId, Item)
+}
+
+function toOrder(orderId: string, item: GetCommandOutput['Item']): Order {
+  if (item === undefined) throw new OrderNotFound(`There is no order ${orderId}`)
+  const { pk, sk, obRevision, ...order } = item
   return order as Order
 }
 
 function keyOf(orderId: string): { readonly pk: string; readonly sk: string } {
   return { pk: `ORDER#${orderId}`, sk: 'ORDER' }
-}
-
-/** Optimistic locking: the table must still hold the previous version, or no item for a new order. */
-function unchangedBefore(order: Order): object {
-  if (order.version === 1) return { ConditionExpression: 'attribute_not_exists(pk)' }
-  return {
-    ConditionExpression: 'version = :before',
-    ExpressionAttributeValues: { ':before': order.version - 1 },
-  }
 }

@@ -5,7 +5,7 @@ import { orderCancelled, orderPaid, orderPlaced } from './events.js'
 export interface Order {
   readonly orderId: string
   readonly status: 'PLACED' | 'PAID' | 'CANCELLED'
-  /** Counts changes, starting at 1. Writers use it for optimistic locking, and consumers use it to order events. */
+  /** Counts changes, starting at 1. Consumers use it to order events. */
   readonly version: number
   readonly customerId: string
   readonly lines: readonly OrderLine[]

@@ -37,7 +37,7 @@ async function route(event: LambdaFunctionURLEvent): Promise<[statusCode: number
   const request = `${event.requestContext.http.method} ${event.rawPath}`
   const [, method, orderId = '', action] =
     /^(GET|POST) \/orders(?:\/([^/]{1,100}))?(?:\/([^/]+))?$/.exec(request) ?? []
-  const commands = new OrderCommands(ordersUnitOfWork(outbox, client, tableName, idempotencyOf(event)))
+  const commands = new OrderCommands(ordersUnitOfWork(outbox, idempotencyOf(event)))
 
   if (method === 'POST' && orderId === '') {
     const { orderId: wanted, ...input } = parseBody(placeInput, event)

@@ -22,6 +22,8 @@ export class Shipping extends Construct {
     const handler = exampleFunction(this, 'Function', { entry: 'shipping.ts' })
     const inbox = { table: this.table, keys: { partitionKey: 'pk' } }
     this.consumer = outbox.addConsumer(shipping, { scope: this, id: 'Consumer', handler, inbox })
-    this.table.grant(handler, 'dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:ConditionCheckItem')
+    this.table.grant(handler, 'dynamodb:PutItem')
+    // For the items that it reads with `tx.get`.
+    this.table.grant(handler, 'dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem')
   }
 }

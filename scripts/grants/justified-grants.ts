@@ -28,7 +28,6 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   ...forEachFunction(['kms:GenerateDataKeyWithoutPlaintext on Key'], FOR_TABLE_KEY),
   'OrdersApi/ServiceRole: dynamodb:ConditionCheckItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:DeleteItem on Outbox/Table': EVERY_WRITE,
-  'OrdersApi/ServiceRole: dynamodb:UpdateItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:GetItem on Outbox/Table/index/*': BY_CDK,
   'events.amazonaws.com by the policy of Outbox/Consumer/Queue: sqs:GetQueueAttributes on Outbox/Consumer/Queue':
     BY_CDK_TARGET,

@@ -58,9 +58,12 @@ const isMessageFrom =
   }): boolean =>
     operation === 'SendMessage' && name === caller && input['QueueUrl'] === cloud.physicalId(queuePath)
 
-it('the shipping consumer may write to its table when an order is paid', async () => {
+it.each([
+  ['pay', { paymentId: 'payment-1' }],
+  ['cancel', { reason: 'too late' }],
+])('the shipping consumer may write to its table after a request to %s', async (action, body) => {
   await placeOrder()
-  await post(`orders/${ORDER}/pay`, { paymentId: 'payment-1' })
+  await post(`orders/${ORDER}/${action}`, body)
   const name = cloud.logicalId('Orders/Shipping/Function')
   const shipped = await waitForCall(
     ({ operation, caller }) => operation === 'TransactWriteItems' && caller.name === name,

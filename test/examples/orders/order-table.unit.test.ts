@@ -1,9 +1,7 @@
-import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
 import { OrderCommands } from '../../../examples/orders/commands.js'
 import { ordersUnitOfWork } from '../../../examples/orders/order-table.js'
-import { rawClient } from '../../support/mocked-outbox.js'
 
 const input = { customerId: 'c-1', currency: 'EUR', lines: [{ sku: 'tea', quantity: 1, priceCents: 450 }] }
 
@@ -11,10 +9,19 @@ it.each([{ key: 'alice k-1', input: 'two orders' }, undefined])(
   "a request's unit of work refuses a second transaction, which would count as a repeat: %j",
   async (idempotency) => {
     const { outbox, events } = recordOutbox()
-    const client = DynamoDBDocumentClient.from(rawClient())
-    const commands = new OrderCommands(ordersUnitOfWork(outbox, client, 'recorded', idempotency))
+    const commands = new OrderCommands(ordersUnitOfWork(outbox, idempotency))
     await commands.place('o-1', input)
     await expect(commands.place('o-2', input)).rejects.toThrow('its own key')
     expect(events).toHaveLength(1)
   },
 )
+
+it('refuses the second of two commands that overlap, and raises the version once', async () => {
+  const { outbox, events, items } = recordOutbox()
+  const commands = (): OrderCommands => new OrderCommands(ordersUnitOfWork(outbox))
+  await commands().place('o-1', input)
+  const results = await Promise.allSettled([commands().pay('o-1', 'p-1'), commands().cancel('o-1', 'late')])
+  expect(results).toMatchObject([{ status: 'fulfilled' }, { reason: { name: 'OrderRefusal' } }])
+  expect(events).toMatchObject([{ eventType: 'OrderPlaced' }, { eventType: 'OrderPaid' }])
+  expect(items.get({ Key: { pk: 'ORDER#o-1', sk: 'ORDER' } })).toMatchObject({ status: 'PAID', version: 2 })
+})

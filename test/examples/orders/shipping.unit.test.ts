@@ -1,37 +1,8 @@
-import {
-  BatchGetCommand,
-  DynamoDBDocumentClient,
-  GetCommand,
-  TransactWriteCommand,
-} from '@aws-sdk/lib-dynamodb'
-import { mockClient } from 'aws-sdk-client-mock'
-import type { OutboxEvent } from 'serverless-outbox'
-import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
-import { beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
+import { type ConsumerRecorder, eventBridgeEvent, recordConsumer, sqsEvent } from 'serverless-outbox/testing'
+import { describe, expect, it } from 'vitest'
+import { shipping } from '../../../examples/orders/consumers.js'
 import { orderCancelled, orderPaid } from '../../../examples/orders/events.js'
-import { canceled } from '../../support/mocked-outbox.js'
-import { capturedOutput } from '../../support/output.js'
-
-capturedOutput()
-const dynamodb = mockClient(DynamoDBDocumentClient)
-
-let handler: typeof import('../../../examples/orders/shipping.js').handler
-
-beforeAll(async () => {
-  vi.stubEnv('AWS_REGION', 'eu-west-1')
-  vi.stubEnv('OUTBOX_CONSUMER_NAME', 'shipping')
-  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'shipping')
-  vi.stubEnv('OUTBOX_INBOX_PARTITION_KEY', 'pk')
-  vi.stubEnv('OUTBOX_INBOX_SORT_KEY', '')
-  ;({ handler } = await import('../../../examples/orders/shipping.js'))
-})
-
-beforeEach(() => {
-  dynamodb.reset()
-  dynamodb.on(BatchGetCommand).resolves({})
-  dynamodb.on(GetCommand).resolves({})
-  dynamodb.on(TransactWriteCommand).resolves({})
-})
+import { shippingHandlers } from '../../../examples/orders/shipping-handlers.js'
 
 const paid = orderPaid.create({
   aggregateId: 'o-1',
@@ -44,52 +15,38 @@ const cancelled = orderCancelled.create({
   data: { reason: 'changed' },
 })
 
-const deliver = (event: OutboxEvent) => handler(sqsEvent([eventBridgeEvent(event)]))
-
-/** The partition keys of what each transaction writes and checks. */
-const transactions = (): unknown[][] =>
-  dynamodb
-    .commandCalls(TransactWriteCommand)
-    .map(({ args }) =>
-      (args[0].input.TransactItems ?? []).map(
-        ({ Put, ConditionCheck }) => (Put?.Item ?? ConditionCheck?.Key)?.['pk'],
-      ),
-    )
+const setUp = (...items: object[]): ConsumerRecorder =>
+  recordConsumer(shipping, shippingHandlers, { keys: { partitionKey: 'pk' }, items })
 
 describe('shipping', () => {
-  it("saves a paid order's shipment and its inbox record in one transaction", async () => {
-    expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
-    expect(transactions()).toEqual([
-      [`INBOX#shipping#${paid.eventId}`, 'SHIPMENT#o-1', 'CANCELLATION#o-1', 'STATION#1'],
+  it('ships a paid order once', async () => {
+    const { deliver, writes } = setUp()
+    await deliver(paid, paid)
+    expect(writes).toMatchObject([
+      { Put: { Item: { pk: 'SHIPMENT#o-1', parcel: 1, becauseOf: paid.eventId, paymentId: 'p-1' } } },
+      { Put: { Item: { pk: 'STATION#1', issued: 1 } } },
     ])
   })
 
   it("takes the next parcel's number at once if another order was faster", async () => {
-    dynamodb
-      .on(GetCommand, { TableName: 'shipping', Key: { pk: 'STATION#1' } }, false)
-      .resolvesOnce({ Item: { issued: 7 } })
-      .resolves({ Item: { issued: 8 } })
-    dynamodb
-      .on(TransactWriteCommand)
-      .rejectsOnce(canceled('None', 'None', 'None', 'ConditionalCheckFailed'))
-      .resolves({})
-    expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
-    expect(dynamodb.commandCalls(TransactWriteCommand)[1]?.args[0].input.TransactItems).toMatchObject([
-      {},
-      { Put: { Item: { parcel: 9 } } },
-      {},
-      { Put: { Item: { issued: 9 }, ExpressionAttributeValues: { ':seen': 8 } } },
-    ])
+    const { handler, items } = setUp({ pk: 'STATION#1', issued: 7 })
+    const ids = ['o-1', 'o-11']
+    const batch = ids.map((aggregateId) =>
+      eventBridgeEvent(orderPaid.create({ aggregateId, data: paid.data })),
+    )
+    expect(await handler(sqsEvent(batch))).toEqual({ batchItemFailures: [] })
+    expect(ids.map((id) => items.get({ Key: { pk: `SHIPMENT#${id}` } })?.['parcel']).sort()).toEqual([8, 9])
   })
 
   it.each(['SHIPMENT#o-1', 'CANCELLATION#o-1'])('ships nothing if the item %s already exists', async (pk) => {
-    dynamodb.on(GetCommand, { TableName: 'shipping', Key: { pk } }, false).resolves({ Item: { pk } })
-    expect(await deliver(paid)).toEqual({ batchItemFailures: [] })
-    expect(transactions().flat()).not.toContain('SHIPMENT#o-1')
+    const { deliver, writes } = setUp({ pk })
+    await deliver(paid)
+    expect(writes).toEqual([])
   })
 
   it('remembers a cancellation that comes before the payment', async () => {
-    await deliver(cancelled)
-    expect(transactions().flat()).toContain('CANCELLATION#o-1')
+    const { deliver, writes } = setUp()
+    await deliver(cancelled, paid)
+    expect(writes).toMatchObject([{ Put: { Item: { pk: 'CANCELLATION#o-1' } } }])
   })
 })
