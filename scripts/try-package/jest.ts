@@ -52,7 +52,7 @@ export function runJest({ transformer, packages }: JestTemplate): Step {
   return async (trial) => {
     // The project is nested in the first app, so that it can resolve the package and the CDK from there.
     const cwd = await newProject(projectOf(trial, transformer))
-    await npmInstall(cwd, [...packages, testedVersion('aws-sdk-client-mock')])
+    await npmInstall(cwd, packages)
     const settings = {
       testEnvironment: 'node',
       roots: ['<rootDir>/test'],

@@ -7,6 +7,13 @@ export const orderPlaced = defineEvent('OrderPlaced', {
   aggregateType: 'Order',
   schema: z.object({ total: z.number() }),
 })
+export const orderPaid = defineEvent('OrderPaid', {
+  version: 1,
+  aggregateType: 'Order',
+  schema: z.object({ total: z.number().optional() }),
+})
 
+export const books = defineConsumer('Books', { events: [orderPaid], effects: 'transaction' })
+export const gifts = defineConsumer('Gifts', { events: [orderPlaced], effects: 'transaction' })
 export const mail = defineConsumer('Mail', { events: [orderPlaced], effects: 'outside' })
 export const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })

@@ -3,17 +3,19 @@ import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
+import { compileFunction } from 'node:vm'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { SQS } from '@aws-sdk/client-sqs'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { type App, Stack } from 'aws-cdk-lib'
 import { CfnAlarm } from 'aws-cdk-lib/aws-cloudwatch'
+import { transformSync } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { codeBlocks } from '../support/docs/pages.js'
-import { FAILURES, guideShop } from './guide-shop.js'
-import { orderPlaced } from './guide-shop-events.js'
+import { block, FAILURES, guideShop } from './guide-shop.js'
+import { orderPaid, orderPlaced } from './guide-shop-events.js'
 
 let app: App
 let cloud: LocalCloud
@@ -28,7 +30,7 @@ const mailService = createServer(async (request, response) => {
   response.writeHead(mailStatus, { connection: 'close' }).end()
 })
 
-// The timeout is long because three functions are bundled.
+// The timeout is long because five functions are bundled.
 beforeAll(async () => {
   await once(mailService.listen(0, '127.0.0.1'), 'listening')
   app = await guideShop(`http://127.0.0.1:${(mailService.address() as AddressInfo).port}`)
@@ -162,6 +164,67 @@ describe('in the SQS console', () => {
       code: 'MalformedDetail',
     })
     await followSteps('the outbox', '45', 'MalformedDetail')
+  })
+})
+
+describe('the samples that read', () => {
+  const put = (table: string, Item: Record<string, unknown>): Promise<unknown> =>
+    DynamoDBDocument.from(client).put({ TableName: cloud.physicalId(table), Item })
+
+  async function outboxAs(writer: string): Promise<Outbox> {
+    const client = new DynamoDBClient(await cloud.clientConfigAs(writer))
+    onTestFinished(() => client.destroy())
+    const tableName = cloud.physicalId('Shop/Outbox/Table')
+    return new Outbox({ client, tableName, source: 'shop.orders', clock: cloud.clock })
+  }
+
+  async function pay(writer: string, id: string, requestKey: string): Promise<void> {
+    const scope = { outbox: await outboxAs(writer), orderPaid, id, userId: 'ada', requestKey }
+    const sample = block('docs/guide/02-write.md', 'tx.get').replace('await', 'return')
+    const { code } = transformSync(sample, { loader: 'ts' })
+    await compileFunction(code, Object.keys(scope))(...Object.values(scope))
+  }
+
+  it('`grantReadWrite` is enough on the guarded table, and two requests pay an order once', async () => {
+    const Key = { pk: 'ORDER#50', sk: 'ORDER' }
+    await put('Shop/Outbox/Table', { ...Key, version: 1, total: 20 })
+    const results = await Promise.allSettled(['a', 'b'].map((key) => pay('Shop/ReadWrite', '50', key)))
+    expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([
+      { reason: { message: 'The order cannot be paid' } },
+    ])
+    expect(await itemOf('Shop/Outbox/Table', Key)).toMatchObject({ version: 2, total: 20, paid: true })
+
+    const outbox = await outboxAs('Shop/ReadWrite')
+    await outbox.transact(async (tx) => {
+      await tx.get({ Key: { pk: 'ONLY-READ', sk: 'ONLY-READ' } })
+      if (await tx.get({ Key })) tx.delete({ Key })
+    })
+    expect(await itemOf('Shop/Outbox/Table', Key)).toEqual({})
+  })
+
+  it('`grantWrite` is denied, with the permissions and the grant that are needed', async () => {
+    await expect(pay('Shop/Write', '51', 'c')).rejects.toThrow(
+      /GetItem.*UpdateItem.*ConditionCheckItem.*grantReadWrite/,
+    )
+  })
+
+  it("the page's grant is enough to give away the last gift, and then none", async () => {
+    await put('Warehouse/Items', { pk: 'STOCK#mug', sk: 'STOCK', left: 1 })
+    for (const id of ['52', '53']) await placeOrder(id)
+    expect(await itemOf('Warehouse/Items', { pk: 'GIFT#52', sk: 'GIFT' })).not.toEqual({})
+    expect(await itemOf('Warehouse/Items', { pk: 'GIFT#53', sk: 'GIFT' })).toEqual({})
+    expect(await messagesIn(cloud.physicalId('Warehouse/gifts/Consumer/Queue'))).toBe(0)
+  })
+
+  it('a second event for a unique key has no effect, and is neither retried nor a dead letter', async () => {
+    const outbox = await outboxAs('Shop/Write')
+    for (const total of [1, 2]) {
+      await outbox.transact((tx) => tx.publish(orderPaid.create({ aggregateId: '54', data: { total } })))
+      await cloud.quiet()
+    }
+    expect(await itemOf('Warehouse/Items', { pk: 'BOOKING#54', sk: 'BOOKING' })).toMatchObject({ total: 1 })
+    for (const queue of ['Queue', 'DeadLetterQueue'])
+      expect(await messagesIn(cloud.physicalId(`Warehouse/books/Consumer/${queue}`))).toBe(0)
   })
 })
 

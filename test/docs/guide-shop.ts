@@ -5,10 +5,12 @@ import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Runtime } from 'aws-cdk-lib/aws-lambda'
 import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 import { Topic } from 'aws-cdk-lib/aws-sns'
+import { Construct } from 'constructs'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { codeBlocks } from '../support/docs/pages.js'
 import { bundleQuietly } from '../support/output.js'
-import { mail, shipping } from './guide-shop-events.js'
+import { books, gifts, mail, shipping } from './guide-shop-events.js'
 
 const CONSUME = 'docs/guide/03-consume.md'
 export const FAILURES = 'docs/guide/04-failures.md'
@@ -18,12 +20,13 @@ const DEPLOYING = 'docs/deploying.md'
 /** Inside the repository, so that the pages' imports resolve. */
 const FOLDER = resolve('build/guide-shop')
 
-/** Builds an app from the docs' own code: the consumer `Mail`, a service with a plain rule, and a `View`. */
+/** Builds an app from the docs' own code: the consumer `Mail`, a service with a plain rule, a `View`, and code that reads. */
 export async function guideShop(mailUrl: string): Promise<App> {
   await writeSources(mailUrl)
   try {
     const { subscribe } = await import(join(FOLDER, 'subscribe.ts'))
     const { View } = await import(join(FOLDER, 'view.ts'))
+    const { grant } = await import(join(FOLDER, 'grant.ts'))
     return bundleQuietly(() => {
       const app = new App({
         context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
@@ -48,6 +51,20 @@ export async function guideShop(mailUrl: string): Promise<App> {
       const warehouse = new Stack(app, 'Warehouse')
       const entry = join(FOLDER, 'shipping.ts')
       new View(warehouse, 'Shipments', { outbox, definition: shipping, entry })
+
+      outbox.grantReadWrite(handlerFunction(shop, 'ReadWrite'))
+      outbox.grantWrite(handlerFunction(shop, 'Write'))
+      const items = new TableV2(warehouse, 'Items', {
+        partitionKey: { name: 'pk', type: AttributeType.STRING },
+        sortKey: { name: 'sk', type: AttributeType.STRING },
+        timeToLiveAttribute: 'expiresAt',
+      })
+      for (const [name, definition] of Object.entries({ gifts, books })) {
+        const scope = new Construct(warehouse, name)
+        const handler = addFunction(scope, `${name}.ts`)
+        outbox.addConsumer(definition, { scope, id: 'Consumer', handler, inbox: { table: items } })
+        grant(items, handler)
+      }
       return app
     })
   } finally {
@@ -55,26 +72,33 @@ export async function guideShop(mailUrl: string): Promise<App> {
   }
 }
 
+/** The code of the page's first block that has this text. */
+export function block(page: string, text: string): string {
+  const found = codeBlocks(page).find(({ code }) => code.includes(text))
+  if (found === undefined) throw new Error(`Expected a block with \`${text}\` in ${page}`)
+  return found.code
+}
+
 async function writeSources(mailUrl: string): Promise<void> {
-  const block = (page: string, text: string): string => {
-    const found = codeBlocks(page).find(({ code }) => code.includes(text))
-    if (found === undefined) throw new Error(`Expected a block with \`${text}\` in ${page}`)
-    return found.code
-  }
-  const definitions = `import { mail, shipping } from '../../test/docs/guide-shop-events.js'\n`
+  const definitions = `import { books, mail, orderPlaced, shipping } from '../../test/docs/guide-shop-events.js'\n`
+  const handlerFile = (page: string, name: string): string =>
+    `import { createConsumer, defineConsumer } from 'serverless-outbox'\n${definitions}${block(page, name).replace(name, 'handler')}`
   const files = {
     'subscribe.ts': block(COOKBOOK, 'function subscribe('),
     'revenue.ts': block(COOKBOOK, 'REVENUE'),
     'shipping.ts': definitions + block(CONSUME, 'createConsumer(shipping'),
     'mail.ts': `${definitions}const mailUrl = '${mailUrl}'\n${block(FAILURES, 'createConsumer(mail')}`,
+    'gifts.ts': handlerFile(CONSUME, 'giftHandler'),
+    'books.ts': handlerFile('docs/consumers.md', 'booksHandler'),
+    'grant.ts': `export function grant(shipments, giftFunction) {${block(CONSUME, 'giftFunction')}}`,
     'view.ts': block(DEPLOYING, 'class View'),
   }
   await mkdir(FOLDER, { recursive: true })
   for (const [name, code] of Object.entries(files)) await writeFile(join(FOLDER, name), code)
 }
 
-function addFunction(stack: Stack, file: string): NodejsFunction {
-  return new NodejsFunction(stack, 'Function', {
+function addFunction(scope: Construct, file: string): NodejsFunction {
+  return new NodejsFunction(scope, 'Function', {
     entry: join(FOLDER, file),
     runtime: Runtime.NODEJS_24_X,
     memorySize: 256,

@@ -1,5 +1,6 @@
 import { compileFunction } from 'node:vm'
-import { GetCommand, type GetCommandInput, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { transformSync } from 'esbuild'
 import { type ConsumerHandler, createConsumer, defineConsumer } from 'serverless-outbox'
 import { expect, it, vi } from 'vitest'
 import { eventBatch, failures } from '../consumer/set-up.js'
@@ -19,13 +20,11 @@ function setUpHandler({ client, tableName }: EngineTable): ConsumerHandler {
   const scope = {
     orderPlaced,
     defineConsumer,
-    createConsumer: (definition: never, handlers: never, options: object) =>
-      createConsumer(definition, handlers, { ...options, client } as never),
-    db: { get: (input: GetCommandInput) => client.send(new GetCommand(input)) },
-    TableName: tableName,
+    createConsumer: (definition: never, handlers: never) =>
+      createConsumer(definition, handlers, { client } as never),
   }
   return compileFunction(
-    String(block?.code).replace(start, 'return'),
+    transformSync(String(block?.code).replace(start, 'return'), { loader: 'ts' }).code,
     Object.keys(scope),
   )(...Object.values(scope))
 }
@@ -33,7 +32,7 @@ function setUpHandler({ client, tableName }: EngineTable): ConsumerHandler {
 it("the guide's handler for a shared item gives away exactly its stock, without a failed delivery", async () => {
   const table = await engine.table()
   const { client, tableName: TableName } = table
-  await client.send(new PutCommand({ TableName, Item: { pk: 'STOCK#mug', sk: 'STOCK', stock: 15 } }))
+  await client.send(new PutCommand({ TableName, Item: { pk: 'STOCK#mug', sk: 'STOCK', left: 15 } }))
   const handler = setUpHandler(table)
   const orders = Array.from({ length: 20 }, (_, id) =>
     orderPlaced.create({ aggregateId: `o${id}`, data: { total: 1 } }),
@@ -48,5 +47,5 @@ it("the guide's handler for a shared item gives away exactly its stock, without 
 
   const { Items = [] } = await client.send(new ScanCommand({ TableName }))
   expect(Items.filter(({ sk }) => sk === 'GIFT')).toHaveLength(15)
-  expect(Items.find(({ sk }) => sk === 'STOCK')).toMatchObject({ stock: 0, version: 15 })
+  expect(Items.find(({ sk }) => sk === 'STOCK')).toMatchObject({ left: 0 })
 })

@@ -5,6 +5,7 @@ import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { z } from 'zod'
 
 export { createConsumer, defineConsumer } from 'serverless-outbox'
+export { books } from '../../guide-shop-events.js'
 
 const paid = z.object({ total: z.number() })
 export const orderPaid = defineEvent('OrderPaid', { version: 1, aggregateType: 'Order', schema: paid })

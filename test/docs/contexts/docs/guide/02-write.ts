@@ -3,4 +3,7 @@ export { body, orderPlaced, userId } from '../order-writer.js'
 
 export declare const requestKey: string
 export declare const id: string
-export declare function readOrder(id: string): Promise<{ readonly version: number; readonly paid: boolean }>
+export interface Order {
+  readonly version: number
+  readonly paid?: boolean
+}

@@ -11,9 +11,8 @@ export declare const body: string | null
 export declare function sendEmail(email: { orderId: string; idempotencyKey: string }): Promise<void>
 
 /** An interface, because TypeScript gives it no index signature, which `z.looseObject` asks for. */
-interface Basket {
+export interface Basket {
   userName: string
   total: number
   coupon?: string
 }
-export declare function loadBasket(userName: string): Promise<Basket>
