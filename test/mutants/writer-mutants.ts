@@ -51,4 +51,26 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     instead: '',
     killedBy: 'test/outbox/commit-attempts.unit.test.ts',
   },
+  {
+    without: 'comparing the values that `tx.get` read',
+    file: 'lib/outbox/read-guard.ts',
+    text: 'stored ? [...attributes, REVISION] : []',
+    instead: 'stored ? [REVISION] : []',
+    killedBy: 'test/outbox/reads.serial-order.int.test.ts',
+  },
+  {
+    without: 'comparing the revision that `tx.get` read',
+    file: 'lib/outbox/read-guard.ts',
+    text: 'stored ? [...attributes, REVISION] : []',
+    instead: 'stored ? attributes : []',
+    killedBy: 'test/outbox/reads.serial-order.int.test.ts',
+  },
+  {
+    without: 'sending the put of a read item as an update',
+    file: 'lib/outbox/read-guard.ts',
+    text: 'const item = Put.Item ?? {}',
+    instead:
+      'const item = { ...Put.Item, [REVISION]: { S: revision } }; const { Key, ...rest } = common; return { Put: { ...rest, Item: item, ...placeholders.members } }',
+    killedBy: 'test/outbox/reads.serial-order.int.test.ts',
+  },
 ]
