@@ -11,6 +11,7 @@ import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
 import { PURGE_METRIC } from './purge.js'
+import { TRANSACTION_READS } from './reads.js'
 import { RECOVERY_CHECKS } from './recovery.js'
 import { REDEPLOYMENT_CHECKS } from './redeployment.js'
 import { RETRY_CHECKS } from './retries.js'
@@ -42,4 +43,5 @@ export const CHECKS: readonly Check[] = [
   ...REDEPLOYMENT_CHECKS,
   TRANSACTION_CONFLICTS,
   TRANSACTION_TOKEN,
+  TRANSACTION_READS,
 ]
