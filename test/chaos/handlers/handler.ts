@@ -66,20 +66,13 @@ async function inTransaction(event: ConsumedEvent, tx: Transaction): Promise<voi
   if (keepsTotal) await addToTotal(tx)
 }
 
-/** It reads, and writes on a condition, as the guide teaches. */
 async function addToTotal(tx: Transaction): Promise<void> {
-  const { Item } = await client.send(new GetCommand({ TableName, Key: TOTAL_KEY, ConsistentRead: true }))
-  const seen: number = Item?.['n'] ?? 0
-  tx.update({
-    Key: TOTAL_KEY,
-    UpdateExpression: 'SET n = :next',
-    ConditionExpression: 'attribute_not_exists(n) OR n = :seen',
-    ExpressionAttributeValues: { ':seen': seen, ':next': seen + 1 },
-  })
+  const total = await tx.get<{ n: number }>({ Key: TOTAL_KEY })
+  tx.put({ Item: { ...TOTAL_KEY, n: (total?.n ?? 0) + 1 } })
 }
 
 function withDefinition(name: ConsumerName): ConsumerHandler {
-  const options = { client, attempts: keepsTotal ? 10 : undefined }
+  const options = { client }
   if (name !== 'Hold' && process.env[REMINDERS_VARIABLE] !== undefined)
     return name === 'Outside'
       ? createConsumer(WITH_REMINDERS.Outside, { Booked: outside, Reminder: outside })
