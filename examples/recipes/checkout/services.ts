@@ -1,60 +1,73 @@
-import type { Stack } from 'aws-cdk-lib'
+import { type App, Duration, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
-import type { IFunction } from 'aws-cdk-lib/aws-lambda'
-import type { ITopic } from 'aws-cdk-lib/aws-sns'
-import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
-import { fromShop, fromStock, reservations } from './consumers.js'
+import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
+import type { CfnFunction } from 'aws-cdk-lib/aws-lambda'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { recipeFunction } from '../recipe-function.js'
+import { manager, reservations } from './consumers.js'
 
-export function addCompanyBus(stack: Stack): void {
-  new EventBus(stack, 'Bus', { eventBusName: 'company' })
+const BUS_NAME = 'checkout'
+
+/** Buttons for the local console. AWS ignores them. */
+export const BUTTONS = [
+  { name: 'Order and pay', payload: { orderId: '{uuid}', sku: 'teapot', pays: true } },
+  { name: 'Order what is out of stock', payload: { orderId: '{uuid}', sku: 'vase', pays: true } },
+  { name: 'Order and never pay', payload: { orderId: '{uuid}', sku: 'teapot', pays: false } },
+]
+
+/** Adds a stack for the bus and one for each service. Returns the shop's outbox. */
+export function addCheckoutStacks(app: App): TransactionalOutbox {
+  const bus = new Stack(app, 'CheckoutBus')
+  const stock = new Stack(app, 'CheckoutStock')
+  const shop = new Stack(app, 'CheckoutShop')
+  // Both services change the bus's policy, so they must not deploy at the same time.
+  stock.addStackDependency(bus)
+  shop.addStackDependency(stock)
+
+  new EventBus(bus, 'Bus', { eventBusName: BUS_NAME })
+  // The later stack's outbox comes first, so that the policies it imports keep their IDs when the other's grants change.
+  const outbox = addShopService(shop)
+  addStockService(stock)
+  return outbox
 }
 
-export function addStockService(stack: Stack, handler: IFunction, topic: ITopic): void {
-  const eventBus = EventBus.fromEventBusName(stack, 'Bus', 'company')
+function addOutbox(stack: Stack, source: string): TransactionalOutbox {
+  // Subscribe to this topic after the first deployment.
+  const topic = new Topic(stack, 'AlarmTopic', { enforceSSL: true })
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
-    source: 'stock',
-    eventBus,
+    source,
+    eventBus: EventBus.fromEventBusName(stack, 'Bus', BUS_NAME),
     compact: true,
     monitoring: { topic, alarms: 'recommended' },
+    verify: { hourly: true, memorySize: 512 },
+    retention: Duration.days(14),
+    archive: true,
+    keepArchiveFor: Duration.days(365),
   })
   outbox.guardEventBus()
+  outbox.grantOnCall(new Role(stack, 'OnCall', { assumedBy: new AccountRootPrincipal() }))
+  return outbox
+}
 
-  new OutboxConsumer(stack, 'Reservations', reservations, {
-    eventBus,
-    source: 'shop',
-    handler,
-    inbox: { table: outbox.table },
-    compact: true,
-    monitoring: { topic, alarms: 'recommended' },
-  })
+function addStockService(stack: Stack): void {
+  const outbox = addOutbox(stack, 'stock')
+  const handler = recipeFunction(stack, 'Reservations', 'checkout/stock.ts')
+  outbox.addConsumer(reservations, { handler, inbox: { table: outbox.table } })
   outbox.grantReadWrite(handler)
 }
 
-/** The managers run from-shop.ts and from-stock.ts. */
-export function addShopService(
-  stack: Stack,
-  managers: { readonly fromShop: IFunction; readonly fromStock: IFunction },
-  topic: ITopic,
-): TransactionalOutbox {
-  const eventBus = EventBus.fromEventBusName(stack, 'Bus', 'company')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', {
-    source: 'shop',
-    eventBus,
-    compact: true,
-    monitoring: { topic, alarms: 'recommended' },
-  })
-  outbox.guardEventBus()
+function addShopService(stack: Stack): TransactionalOutbox {
+  const outbox = addOutbox(stack, 'shop')
+  const handler = recipeFunction(stack, 'Manager', 'checkout/manager.ts')
+  const consumer = outbox.addConsumer(manager, { handler, inbox: { table: outbox.table } })
+  outbox.grantReadWrite(handler)
 
-  const inbox = { table: outbox.table }
-  outbox.addConsumer(fromShop, { handler: managers.fromShop, inbox })
-  new OutboxConsumer(stack, 'FromStock', fromStock, {
-    eventBus,
-    source: 'stock',
-    handler: managers.fromStock,
-    inbox,
-    compact: true,
-    monitoring: { topic, alarms: 'recommended' },
-  })
-  for (const manager of Object.values(managers)) outbox.grantReadWrite(manager)
+  const placeOrder = recipeFunction(stack, 'PlaceOrder', 'checkout/place-order.ts')
+  outbox.grantReadWrite(placeOrder)
+  // The writer goes live last, so that the manager misses no event.
+  placeOrder.node.addDependency(consumer, handler)
+  const resource = placeOrder.node.defaultChild as CfnFunction
+  resource.addMetadata('outbox:requests', BUTTONS)
   return outbox
 }
