@@ -3,7 +3,7 @@
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
 import { isNotFound } from '../../../../lib/errors.js'
 import { UNPUBLISHED_OWNERS } from '../../../../lib/store/backlog.js'
-import { ATTRIBUTE, OWNER_INDEX } from '../../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER, OWNER_INDEX, type Owner } from '../../../../lib/store/layout.js'
 import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
 import { keyAttributes, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { type FoundRows, inEventOrder, scanRows } from '../../../../lib/store/scan-rows.js'
@@ -43,22 +43,21 @@ const PAGE = 200
 const CONCURRENT_PARTITIONS = 8
 
 /**
- * This Region's pending, scheduled and dead rows, oldest first.
+ * This Region's rows that have one of these owners, oldest first.
  *
- * @param maxPages for each of the index's 160 partitions
+ * @param maxPages for each of an owner's 32 partitions of the index
  * @throws the SDK's error
  */
-async function queryUnpublishedRows(
+async function queryRows(
   clients: AwsClients,
   table: RowTable,
+  owners: readonly Owner[],
   maxPages?: number,
 ): Promise<FoundRows> {
   const region = await clients.region()
   const index = new OwnerIndex(clients.documents, table)
   const keys: RowKey[] = []
-  const shards = UNPUBLISHED_OWNERS.flatMap((owner) =>
-    SHARD_NAMES.map((name) => shardKey(owner, region, name)),
-  )
+  const shards = owners.flatMap((owner) => SHARD_NAMES.map((name) => shardKey(owner, region, name)))
   const readToEnd = async (shard: string): Promise<boolean> => {
     for await (const { entries, next } of indexPages(index, { shard, limit: PAGE }, { maxPages })) {
       keys.push(...entries.map(({ key }) => key))
@@ -73,18 +72,33 @@ async function queryUnpublishedRows(
 /** How far `doctor` reads: one page of each of the index's partitions, or about 2,500 read units of a scan. */
 export const GLANCE = { indexPages: 1, scanPages: 10 } as const
 
-/** A former table's unpublished rows. A table that has lost its index is scanned. @throws the SDK's error */
-export async function findUnpublishedRows(
+/** A former table's pending, scheduled and dead rows. @throws the SDK's error */
+export function findUnpublishedRows(
   clients: AwsClients,
   table: FormerTable,
   limits?: typeof GLANCE,
 ): Promise<FoundRows> {
-  if (table.hasIndex) return queryUnpublishedRows(clients, table, limits?.indexPages)
+  return findRows(clients, table, UNPUBLISHED_OWNERS, limits)
+}
+
+/** A former table's first published rows that still wait for the archive. @throws the SDK's error */
+export function findUnarchivedRows(clients: AwsClients, table: FormerTable): Promise<FoundRows> {
+  return findRows(clients, table, [OWNER.archive], GLANCE)
+}
+
+/** A table that has lost its index is scanned. */
+async function findRows(
+  clients: AwsClients,
+  table: FormerTable,
+  owners: readonly Owner[],
+  limits?: typeof GLANCE,
+): Promise<FoundRows> {
+  if (table.hasIndex) return queryRows(clients, table, owners, limits?.indexPages)
   const region = await clients.region()
   const filter = {
-    expression: UNPUBLISHED_OWNERS.map((owner) => `begins_with(#shard, :${owner})`).join(' OR '),
+    expression: owners.map((owner) => `begins_with(#shard, :${owner})`).join(' OR '),
     names: { '#shard': ATTRIBUTE.shard },
-    values: Object.fromEntries(UNPUBLISHED_OWNERS.map((owner) => [`:${owner}`, `${owner}#${region}#`])),
+    values: Object.fromEntries(owners.map((owner) => [`:${owner}`, `${owner}#${region}#`])),
   }
   const { keys, isComplete } = await scanRows(clients.documents, table, {
     filter,
@@ -100,7 +114,7 @@ export async function findWaitingRows(
   { address: source }: Leftover,
   maxPages?: number,
 ): Promise<FoundRows> {
-  const { keys, isComplete } = await queryUnpublishedRows(clients, outbox, maxPages)
+  const { keys, isComplete } = await queryRows(clients, outbox, UNPUBLISHED_OWNERS, maxPages)
   const wanted = keys.map((key) => keyAttributes(key, outbox.keys))
   const items = await getItems(clients, outbox, wanted, [ATTRIBUTE.source])
   return { keys: keys.filter((_, place) => items[place]?.[ATTRIBUTE.source] === source), isComplete }
