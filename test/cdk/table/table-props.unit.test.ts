@@ -1,4 +1,5 @@
 import { fullDiff, ResourceImpact } from '@aws-cdk/cloudformation-diff'
+import { CfnParameter } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
@@ -59,6 +60,25 @@ describe('`tableProps`', () => {
       { warmThroughput: 8_000 },
       /warmThroughput` to be .*writeUnitsPerSecond/,
     ],
+    [
+      'a misspelt unit',
+      { warmThroughput: { writeUnits: 8_000 } },
+      /warmThroughput` to have only .*writeUnitsPerSecond/,
+    ],
+    ['no units', { warmThroughput: {} }, /warmThroughput` to be .*writeUnitsPerSecond/],
+    [
+      'too few writes',
+      { warmThroughput: { writeUnitsPerSecond: 3_999 } },
+      /writeUnitsPerSecond` .*least 4000/,
+    ],
+    [
+      'too few reads for an index',
+      withIndex({ warmThroughput: { readUnitsPerSecond: 11_999 } }),
+      /Indexes\[0\].warmThroughput.readUnitsPerSecond` .*least 12000/,
+    ],
+    ['a key that is only a name', withIndex({ partitionKey: 'c' }), /Indexes\[0\].partitionKey` to be/],
+    ['no partition key', withIndex({ partitionKey: undefined }), /Indexes\[0\].partitionKey` to be/],
+    ['a key without a type', withIndex({ sortKeys: [{ name: 'c' }] }), /Indexes\[0\].sortKeys` to be/],
     ['text as a flag', { deletionProtection: 'false' }, /deletionProtection` to be `true` or `false`/],
     ["the outbox's own index", withIndex(OUTBOX_INDEX), /`outbox-by-owner`.*adds that index itself/],
     ['the TTL attribute as a key', withIndex({ sortKey: key('expiresAt') }), /`by-customer`.*TTL attribute/],
@@ -69,6 +89,18 @@ describe('`tableProps`', () => {
     ],
   ])('refuse %s', (_what, tableProps, error) => {
     expect(outboxErrors({ tableProps } as never)).toEqual([expect.stringMatching(error)])
+  })
+
+  it('accept the lowest warm throughput, and one that is only known at deployment', () => {
+    const { template } = setUpOutboxStack((stack) => {
+      const { valueAsNumber } = new CfnParameter(stack, 'Reads', { type: 'Number' })
+      return {
+        tableProps: { warmThroughput: { readUnitsPerSecond: valueAsNumber, writeUnitsPerSecond: 4_000 } },
+      }
+    })
+    expect(resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxTable').Properties).toMatchObject({
+      WarmThroughput: { ReadUnitsPerSecond: { Ref: 'Reads' }, WriteUnitsPerSecond: 4_000 },
+    })
   })
 
   it('are refused with a table of your own, which they would not change', () => {
