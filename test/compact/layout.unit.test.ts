@@ -398,7 +398,7 @@ describe('consumer-stalled', () => {
 
   it('names each cause, and the log lines of a failing event', () => {
     expect(descriptionText(usual?.AlarmDescription ?? '')).toMatch(
-      /keeps crashing \(value 5\) or keeps failing for an event or lost a write to a missing await \(value 6\).*\$\.outcome = "failed"/,
+      /The value says why: 1 = it makes no progress; .*5 = it keeps crashing; 6 = it keeps failing for an event, or has lost a write to a missing await\..*\$\.outcome = "failed"/,
     )
   })
 })
