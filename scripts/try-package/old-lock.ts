@@ -52,7 +52,7 @@ export async function runOldApp(trial: Trial): Promise<string> {
     { cwd },
   )
   await runCommand('node', ['own-client-app.mjs'], { cwd, env: { NODE_OPTIONS: LOOPBACK_ONLY } })
-  return 'that app compiles, bundles one SDK, and writes and consumes in the local cloud'
+  return 'that app compiles, bundles one SDK, and reads, writes and consumes in the local cloud'
 }
 
 /** @returns the paths of the bundled files, relative to the project */

@@ -18,8 +18,14 @@ const [writer, handler] = ['writer', 'consumer'].map(
       code,
     }),
 )
-outbox.grantWrite(writer)
-outbox.addConsumer('Shipping', { events: ['OrderPlaced'], handler, inbox: true, retry: true })
+outbox.grantReadWrite(writer)
+const consumer = outbox.addConsumer('Shipping', {
+  events: ['OrderPlaced'],
+  handler,
+  inbox: true,
+  retry: true,
+})
+consumer.inboxTable.grant(handler, 'dynamodb:GetItem', 'dynamodb:UpdateItem')
 
 const cloud = await LocalCloud.start({ assembly: app.synth().directory, log: console.log })
 const dynamodb = new DynamoDBClient(cloud.clientConfig)

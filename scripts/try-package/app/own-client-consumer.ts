@@ -8,10 +8,12 @@ let tries = 0
 export const handler = createConsumer({
   inbox: { effects: 'transaction', client: new DynamoDBClient({}) },
   events: [
-    on(orderPlaced, ({ aggregateId, data }, tx) => {
+    on(orderPlaced, async ({ aggregateId, data }, tx) => {
       // The consumer needs its SQS client only to postpone a message that failed.
       if (++tries === 1) throw new Error('The first try fails')
-      tx.put({ Item: { pk: `SHIPMENT#${aggregateId}`, total: data.total } })
+      const Key = { pk: `SHIPMENT#${aggregateId}` }
+      const shipment = await tx.get<{ total: number }>({ Key })
+      tx.put({ Item: { ...Key, total: (shipment?.total ?? 0) + data.total } })
     }),
   ],
 })

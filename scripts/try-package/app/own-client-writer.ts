@@ -6,4 +6,20 @@ import { placeOrder } from './service.js'
 
 const outbox = Outbox.fromEnvironment({ client: DynamoDBDocumentClient.from(new DynamoDBClient({})) })
 
-export const handler = (orderId: string): Promise<void> => placeOrder(outbox, orderId)
+const Key = { pk: 'COUNTER', sk: 'COUNTER' }
+
+const count = (): Promise<void> =>
+  outbox.transact(
+    async (tx) => {
+      const counter = await tx.get<{ n: number }>({ Key })
+      tx.put({ Item: { ...Key, n: (counter?.n ?? 0) + 1 } })
+    },
+    { attempts: 3 },
+  )
+
+export async function handler(orderId: string): Promise<void> {
+  await placeOrder(outbox, orderId)
+  await Promise.all([count(), count(), count()])
+  const counter = await outbox.transact((tx) => tx.get<{ n: number }>({ Key }))
+  if (counter?.n !== 3) throw new Error(`Three concurrent transactions counted to ${counter?.n}`)
+}
