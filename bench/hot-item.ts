@@ -17,7 +17,8 @@ import { BATCH_MESSAGES, orderBatch } from './shared/order-batch.js'
 const HANDLERS: Readonly<Record<string, string>> = {
   ADD: 'total-by-add',
   'hand-written ADD': 'hand-written-total',
-  'read and write': 'total-by-condition',
+  'tx.get': 'total-by-get',
+  'own condition': 'total-by-condition',
 }
 const INVOCATIONS = 5
 /** Batches in each measurement. */

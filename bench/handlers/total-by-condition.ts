@@ -8,7 +8,7 @@ const TableName = process.env['OUTBOX_INBOX_TABLE_NAME']
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({}))
 const totals = defineConsumer('Totals', { events: [orderPlaced], effects: 'transaction' })
 
-/** The guide's pattern: it reads, and writes on a condition. */
+/** Reads with its own client, and writes on its own condition. */
 export const handler: ConsumerHandler = createConsumer(
   totals,
   {

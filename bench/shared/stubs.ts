@@ -80,8 +80,11 @@ export function stubTable(rows: readonly Item[]): (operation: string, body: Buff
       const statements = body.toString('utf8').split('"Statement":').length - 1
       return jsonResponse(`{"Responses":[${Array.from({ length: statements }, () => '{}').join(',')}]}`)
     }
-    if (['GetItem', 'PutItem', 'TransactWriteItems', 'UpdateItem'].includes(operation))
-      return jsonResponse('{}')
+    if (operation === 'GetItem') {
+      const item = texts.get(JSON.parse(body.toString('utf8')).Key.sk?.S)
+      return jsonResponse(item === undefined ? '{}' : `{"Item":${item}}`)
+    }
+    if (['PutItem', 'TransactWriteItems', 'UpdateItem'].includes(operation)) return jsonResponse('{}')
     throw new Error(`The DynamoDB stub does not support ${operation}`)
   }
 }
