@@ -10,16 +10,6 @@ import { OrderChanged, OrderNotFound, type Orders, type OrdersUnitOfWork } from 
  * Create one for each request. It runs only once, because a second transaction with the same key would count as a repeat.
  */
 export function ordersUnitOfWork(outbox: Outbox, idempotency?: Idempotency): OrdersUnitOfWork {
-  const ordersIn = (tx: Transaction): Orders => ({
-    get: async (orderId) => toOrder(orderId, await tx.get({ Key: keyOf(orderId) })),
-    save: (order) =>
-      tx.put({
-        Item: { ...keyOf(order.orderId), ...order },
-        // A new order was not read, so it needs a condition of its own.
-        ...(order.version === 1 && { ConditionExpression: 'attribute_not_exists(pk)' }),
-      }),
-    publish: (event) => tx.publish(event),
-  })
   let hasRun = false
   return {
     async run(work) {
@@ -33,6 +23,24 @@ export function ordersUnitOfWork(outbox: Outbox, idempotency?: Idempotency): Ord
         throw error
       }
     },
+  }
+}
+
+function ordersIn(tx: Transaction): Orders {
+  const read = new Set<string>()
+  return {
+    async get(orderId) {
+      const order = toOrder(orderId, await tx.get({ Key: keyOf(orderId) }))
+      read.add(orderId)
+      return order
+    },
+    save: (order) =>
+      tx.put({
+        Item: { ...keyOf(order.orderId), ...order },
+        // An order that this transaction has not read must be new.
+        ...(!read.has(order.orderId) && { ConditionExpression: 'attribute_not_exists(pk)' }),
+      }),
+    publish: (event) => tx.publish(event),
   }
 }
 

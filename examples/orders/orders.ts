@@ -5,7 +5,7 @@ import type { Order } from './order.js'
 export interface Orders {
   /** @throws OrderNotFound */
   readonly get: (orderId: string) => Promise<Order>
-  /** Saves the order if nobody else changed it since it was read. @throws OrderChanged when the work is done */
+  /** Saves a new order, or one from `get` that nobody has changed since. @throws OrderChanged when the work is done */
   readonly save: (order: Order) => void
   readonly publish: (event: OutboxEvent) => void
 }

@@ -25,3 +25,9 @@ it('refuses the second of two commands that overlap, and raises the version once
   expect(events).toMatchObject([{ eventType: 'OrderPlaced' }, { eventType: 'OrderPaid' }])
   expect(items.get({ Key: { pk: 'ORDER#o-1', sk: 'ORDER' } })).toMatchObject({ status: 'PAID', version: 2 })
 })
+
+it('an order that was read outside the transaction cannot overwrite the stored one', async () => {
+  const { outbox, writes } = recordOutbox()
+  await ordersUnitOfWork(outbox).run(async ({ save }) => save({ orderId: 'o-1', version: 2 } as never))
+  expect(writes).toMatchObject([{ Put: { ConditionExpression: 'attribute_not_exists(pk)' } }])
+})
