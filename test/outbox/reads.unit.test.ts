@@ -5,6 +5,9 @@ import type { Transaction } from '../../lib/index.js'
 import { payment } from '../support/events.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
 
+import { emittedWarnings } from '../support/output.js'
+
+const warnings = emittedWarnings()
 const Key = { pk: 'a', sk: '-' }
 const keys = (length: number) => Array.from({ length }, (_, n) => ({ ...Key, sk: String(n) }))
 
@@ -69,6 +72,23 @@ it.each<[string, (tx: Transaction) => unknown, string, RegExp]>([
     (tx) => tx.put({ Item: { ...Key, ...(tx.get({ Key }) as object) } }),
     'NO_TRANSACTION',
     /Await it/,
+  ],
+  [
+    'a spread of a read that was not awaited, although it has finished',
+    async (tx) => {
+      const item = tx.get({ Key })
+      await Promise.all([item])
+      tx.put({ Item: { ...Key, ...(item as object) } })
+    },
+    'NO_TRANSACTION',
+    /Await it/,
+  ],
+  ['a read that is pending at the return', (tx) => void tx.get({ Key }), 'NO_TRANSACTION', /still reading/],
+  [
+    'a second read that is pending at the return',
+    afterRead((tx) => void tx.get({ Key })),
+    'NO_TRANSACTION',
+    /still reading/,
   ],
   [
     'two puts of an item in another table',
@@ -179,4 +199,22 @@ it.each([
     name: 'AccessDeniedException',
     message: expect.stringMatching(/^Denied.*GetItem.*UpdateItem.*ConditionCheckItem/),
   })
+})
+
+it.each([
+  [{ TableName: 'stock' }, {}, 1],
+  [{}, { TableName: 'stock' }, 1],
+  [{ TableName: 'orders' }, { TableName: 'stock' }, 0],
+  [{}, { TableName: 'orders' }, 0],
+])('a read with %j and a put of its key with %j give %i warnings', async (read, put, count) => {
+  await setUp({}).outbox.transact(async (tx) => tx.put({ ...put, Item: await tx.get({ ...read, Key }) }))
+  expect(warnings()).toEqual(Array(count).fill(expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE.*`stock`/)))
+})
+
+it("a conflict on an item that was only read does not blame one of the caller's actions", async () => {
+  const { outbox, dynamodb } = setUp()
+  dynamodb.on(TransactWriteItemsCommand).rejects(canceled('ConditionalCheckFailed', 'None'))
+  await expect(outbox.transact(afterRead((tx) => tx.publish(payment('o-1'))))).rejects.toThrow(
+    'a read without a write (in table `orders`)',
+  )
 })

@@ -64,6 +64,26 @@ it('items that are listed by table stay apart', () => {
 })
 
 describe('the recorder does not guess', () => {
+  it.each<[string, (tx: Transaction) => unknown]>([
+    ['read', (tx) => tx.get({ TableName: 'stock', Key })],
+    ['written', (tx) => tx.delete({ TableName: 'stock', Key })],
+  ])('whether an item that was %s in one table is also in another', async (_, work) => {
+    const { outbox, items } = recordOutbox({ items: [mugs] })
+    await outbox.transact(work)
+    expect(() => items.get({ Key })).toThrow(/`items\[0\]`.*`stock`.*`recorded`/)
+  })
+
+  it('whether a table that is not listed is empty', () => {
+    expect(() => recordOutbox({ items: { stock: [mugs] } }).items.get({ Key })).toThrow(
+      /`recorded`.*`tableName`/,
+    )
+  })
+
+  it('that a read means an item whose sort key it lacks', async () => {
+    const reading = recordOutbox({ items: [mugs] }).outbox.transact((tx) => tx.get({ Key: { pk: Key.pk } }))
+    await expect(reading).rejects.toMatchObject({ details: { path: 'Key.sk' } })
+  })
+
   it('the result of an update', async () => {
     const { outbox } = recordOutbox({ items: [mugs] })
     await outbox.transact((tx) => tx.update({ Key, UpdateExpression: 'REMOVE colour' }))
