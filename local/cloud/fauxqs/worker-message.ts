@@ -49,6 +49,11 @@ export interface QueueStatistics {
   readonly oldestMessageAt?: number
 }
 
+export interface PeekedMessage {
+  readonly messageId: string
+  readonly body: string
+}
+
 export type FauxqsTask =
   | { readonly kind: 'sqs'; readonly operation: string; readonly input: JsonRecord }
   | { readonly kind: 's3'; readonly request: S3Request }
@@ -56,6 +61,7 @@ export type FauxqsTask =
   /** Runs everything that is due by `until`, in milliseconds since the epoch. */
   | { readonly kind: 'tick'; readonly until: number }
   | { readonly kind: 'statistics' }
+  | { readonly kind: 'peek'; readonly queueUrls: readonly string[] }
 
 export interface FauxqsResults {
   readonly sqs: SqsResponse
@@ -63,6 +69,7 @@ export interface FauxqsResults {
   readonly 'take-back': undefined
   readonly tick: undefined
   readonly statistics: readonly QueueStatistics[]
+  readonly peek: readonly PeekedMessage[][]
 }
 
 export interface FauxqsRequest {

@@ -102,6 +102,10 @@ export type InvocationChange =
       readonly at: Date
       /** The function's error type, or one of Lambda's (`Sandbox.Timedout`, `Runtime.ExitError`). Absent on success. */
       readonly errorType?: string
+      /** The error's message. Only listeners see it; it is not recorded. @internal */
+      readonly errorMessage?: string
+      /** What the function returned, as JSON text. Only listeners see it; it is not recorded. @internal */
+      readonly response?: string
     }
   | {
       /** An invocation was refused before it began. */

@@ -41,6 +41,8 @@ void loadFauxqs(fauxqsUrl).then((modules) => {
         return sqs.settle(task.until)
       case 'statistics':
         return sqs.statistics()
+      case 'peek':
+        return task.queueUrls.map((url) => sqs.peek(url))
     }
   }
   const answer = (response: Omit<FauxqsResponse, 'changedQueues' | 'due'>): void => {

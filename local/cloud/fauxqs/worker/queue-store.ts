@@ -1,4 +1,4 @@
-import type { QueueStatistics } from '../worker-message.js'
+import type { PeekedMessage, QueueStatistics } from '../worker-message.js'
 import type { FauxqsModules, SqsQueue, SqsStore, StoredMessage } from './fauxqs-modules.js'
 import { QueueState, settleDue } from './queue-state.js'
 import type { ReceiptHandles } from './receipt-handles.js'
@@ -69,6 +69,13 @@ export class QueueStore {
     let due = Number.POSITIVE_INFINITY
     for (const state of this.#states.values()) due = Math.min(due, state.due())
     return due
+  }
+
+  /** A queue that does not exist has no messages. */
+  peek(queueUrl: string): PeekedMessage[] {
+    const queue = this.store.getQueue(queueUrl)
+    const state = queue && this.#states.get(queue)
+    return state?.messages().map(({ messageId, body }) => ({ messageId, body })) ?? []
   }
 
   statistics(): QueueStatistics[] {

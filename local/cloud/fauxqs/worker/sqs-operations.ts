@@ -1,5 +1,5 @@
 import { isRecord, type JsonRecord, recordsIn } from '../../core/json.js'
-import type { QueueStatistics, SqsResponse } from '../worker-message.js'
+import type { PeekedMessage, QueueStatistics, SqsResponse } from '../worker-message.js'
 import { batchRefusal, emptyBodyRefusal, runBatch, sendBatchRefusal } from './batches.js'
 import {
   type FauxqsModules,
@@ -65,6 +65,10 @@ export class SqsOperations {
   /** When the next timed change is due, in milliseconds since the epoch. Infinite if there is none. */
   due(): number {
     return Math.min(this.#queues.due(), this.#moves.due())
+  }
+
+  peek(queueUrl: string): PeekedMessage[] {
+    return this.#queues.peek(queueUrl)
   }
 
   statistics(): QueueStatistics[] {
