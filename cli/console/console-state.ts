@@ -1,3 +1,5 @@
+import type { History } from '../commands/history/history.js'
+
 /**
  * The state that the page shows. The server sends all of it after each change, so a page that is new or missed an
  * update is still complete. Times are epoch milliseconds on the local cloud's clock.
@@ -15,11 +17,20 @@ export interface ConsoleState {
   readonly requests: readonly { readonly id: number; readonly name: string }[]
   /** The functions and function URLs that can be invoked by hand. An action names one by its index. */
   readonly targets: readonly { readonly name: string; readonly isUrl: boolean }[]
+  readonly alarms: readonly FiringAlarm[]
   readonly outboxes: readonly OutboxState[]
+  readonly buses: readonly BusState[]
+  readonly lanes: readonly LaneState[]
   /** The newest events, newest first. */
   readonly events: readonly EventLine[]
   /** The newest deliveries to targets that the local cloud cannot run, newest first. */
   readonly standInDeliveries: readonly DeliveryLine[]
+}
+
+export interface FiringAlarm {
+  readonly name: string
+  /** The first sentence of its description, or else CloudWatch's reason. */
+  readonly meaning: string
 }
 
 export interface DeliveryLine {
@@ -41,7 +52,7 @@ export interface QueueLine {
   readonly messages: number | null
 }
 
-/** One outbox, from the table to the consumers. */
+/** One outbox, from the table to the bus. */
 export interface OutboxState {
   readonly name: string
   /** Its path in the CDK app. */
@@ -49,24 +60,26 @@ export interface OutboxState {
   readonly table: RowCounts
   readonly relay: WorkerState
   readonly sweeper: WorkerState
-  readonly bus: {
-    readonly name: string
-    /** A custom event bus has subscribers instead of rules. */
-    readonly isCustom: boolean
-    /** Repeats that a custom bus dropped. */
-    readonly deduplicated: number
-    /** Accepted events, including duplicates. */
-    readonly accepted: number
-    /** The relay's and the sweeper's EventBridge calls that failed as a whole. */
-    readonly refused: number
-  }
-  readonly lanes: readonly LaneState[]
+  /** The name of its bus. */
+  readonly bus: string
+  /** The relay's and the sweeper's EventBridge calls that failed as a whole. */
+  readonly refused: number
   readonly deadLetters: {
     /** The number of notices in the queue. Null until the queue has been read. */
     readonly notices: number | null
     /** The newest dead letters, newest first. */
     readonly rows: readonly EventLine[]
   }
+}
+
+export interface BusState {
+  readonly name: string
+  /** A custom event bus has subscribers instead of rules. */
+  readonly isCustom: boolean
+  /** Accepted events, including duplicates. */
+  readonly accepted: number
+  /** Repeats that a custom bus dropped. */
+  readonly deduplicated: number
 }
 
 /** An outbox's row counts, by status. */
@@ -97,22 +110,81 @@ export interface WorkerState {
   readonly lastAt: number | null
 }
 
-/** A rule or subscriber, and where its events go. */
+/** A target of rules or subscribers. Most are a consumer's queue and function. */
 export interface LaneState {
   readonly name: string
-  readonly route: string
+  /** The names of the buses that it listens to. */
+  readonly buses: readonly string[]
   readonly matched: number
   /** Null if the target is not a queue. */
-  readonly queue: { readonly name: string; readonly messages: number | null } | null
+  readonly queue: { readonly messages: number | null } | null
   /** Null if no function receives the events. */
-  readonly consumer: {
-    readonly name: string
-    readonly consumed: number
-    readonly running: number
-    readonly failed: number
-  } | null
+  readonly consumer: { readonly name: string; readonly consumed: number } | null
   /** The number of messages in the consumer's dead-letter queue. Null if it is unknown, or there is no such queue. */
   readonly deadLetters: number | null
+  /** How many events failed at their last try, not counting dead letters. */
+  readonly failing: number
+  /** The errors of the failing events and the dead letters. Only the most frequent ones are listed. */
+  readonly errors: readonly LaneError[]
+}
+
+export interface LaneError {
+  readonly text: string
+  readonly count: number
+  /** The first events with this error that the console remembers. */
+  readonly events: readonly Pick<EventLine, 'eventId' | 'aggregate'>[]
+}
+
+/** What one consumer has done with one event. */
+export interface HandlingLine {
+  readonly consumer: string
+  readonly state: 'handled' | 'skipped' | 'waiting' | 'failing' | 'gaveUp' | 'unknown'
+  /** The error, or an explanation of the state. */
+  readonly note: string | null
+}
+
+/** An item that a handler wrote through `tx`. A put and an update look alike, because a put can be sent as an update. */
+export interface WrittenItem {
+  readonly table: string
+  /** The partition key's value, then the sort key's. Empty if the table's keys are unknown. */
+  readonly key: readonly string[]
+  readonly isDeleted: boolean
+}
+
+/** An event in a flow. */
+export interface FlowEvent extends EventLine {
+  /** Who committed it. Null if the console did not see that. */
+  readonly writer: string | null
+  /** When a scheduled event is due. Null for all other events. */
+  readonly dueAt: number | null
+  /** It reached the bus, and no rule or subscriber matched it. */
+  readonly isUnmatched: boolean
+  readonly consumers: readonly (HandlingLine & { readonly writes: readonly WrittenItem[] })[]
+}
+
+export interface FlowNode<Event = FlowEvent> {
+  readonly event: Event
+  /** The events that it caused. */
+  readonly children: readonly FlowNode<Event>[]
+  /** How many more of them the tree leaves out. */
+  readonly omitted: number
+}
+
+/** The events that belong together by their causation and correlation IDs. */
+export interface Flow<Event = FlowEvent> {
+  /** A root has a `cause` if its event names one. That event is either forgotten, or left out of the tree. */
+  readonly roots: readonly (FlowNode<Event> & {
+    readonly cause: { readonly eventId: string; readonly isForgotten: boolean } | null
+  })[]
+  /** How many of the flow's remembered events the tree leaves out. */
+  readonly omitted: number
+}
+
+export interface SearchAnswer {
+  /** The event with that ID, or the first one with that correlation ID. */
+  readonly eventId: string | null
+  /** One for each outbox, if the text names an aggregate. */
+  readonly histories: readonly History[]
 }
 
 /** An event in a list. */
@@ -125,10 +197,7 @@ export interface EventLine {
   readonly status: EventStatus
   /** The row's error code. For a dead letter, it says why the event died. */
   readonly errorCode: string | null
-  /** The consumers that have handled the event. */
-  readonly consumedBy: readonly string[]
-  /** Consumers that failed, and have the event in their dead-letter queues. */
-  readonly givenUpBy: readonly string[]
+  readonly consumers: readonly HandlingLine[]
   /** Increases whenever something happens to the event. */
   readonly changes: number
 }
@@ -148,6 +217,9 @@ export interface JourneyStep {
 /** Everything that the page shows about one event. */
 export interface OpenedEvent {
   readonly line: EventLine
+  /** Null if the event carries none, like a bare one. */
+  readonly correlationId: string | null
+  readonly flow: Flow
   readonly journey: readonly JourneyStep[]
   /** The row's fields, as `outbox show` prints them. Empty if the row is gone. */
   readonly row: readonly (readonly [name: string, value: string])[]

@@ -1,3 +1,4 @@
+import { fenceTime } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
 import { parseJson } from '../../lib/util/json.js'
 import { dropOldest } from '../../local/cloud/recording/bounded-log.js'
@@ -8,9 +9,11 @@ import { type DeathName, deathInMessage, deathText } from '../commands/shared/ro
 import { readItem } from '../commands/shared/rows/read-rows.js'
 import type { SelectedRow } from '../commands/shared/rows/row-summary.js'
 import { type ShownEvent, shownEvent } from '../commands/show/show.js'
-import type { OpenedEvent } from './console-state.js'
+import type { FlowEvent, OpenedEvent } from './console-state.js'
+import { buildFlow } from './flow.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
-import { eventLine } from './watch/journeys.js'
+import { readLinks } from './watch/event-ids.js'
+import { eventLine, type Journey } from './watch/journeys.js'
 import type { WatchedOutbox } from './watch/watched-outbox.js'
 
 /** Notices are cached, because each search of the queue raises its messages' receive counts. */
@@ -58,8 +61,14 @@ export class EventReader {
     const journey = watch.journeys.find(eventId)
     const item = await readItem(clients, outbox, row.key)
     const shown = item === undefined ? undefined : shownEvent(row.key, item, outbox, await clients.region())
+    // A dead or waiting event can be opened even if its journey is forgotten.
+    const opened = { ...journey, ...readLinks(eventId, shown?.detail), eventId, row, outbox: outbox.name }
     return {
       line: eventLine(row, outbox.name, journey),
+      correlationId: opened.correlationId ?? null,
+      flow: buildFlow(watch.journeys.withRows(), opened, (event) =>
+        flowEvent(event.row, event.outbox, watch.journeys.find(event.eventId)),
+      ),
       journey: [...(journey?.steps ?? [])].sort((a, b) => a.at - b.at),
       row: shown === undefined ? [] : members(shown, watched.tooOld()(row)),
       detail: pretty(shown?.detail ?? null),
@@ -81,6 +90,20 @@ export class EventReader {
     const notice = await reading.catch(() => null)
     if (notice === null) this.#notices.delete(diedAt)
     return notice
+  }
+}
+
+function flowEvent(row: SelectedRow, outbox: string, journey: Journey | undefined): FlowEvent {
+  const line = eventLine(row, outbox, journey)
+  return {
+    ...line,
+    writer: journey?.writer ?? null,
+    dueAt: (line.status === 'scheduled' && fenceTime(row.due ?? '')) || null,
+    isUnmatched: journey?.isUnmatched === true,
+    consumers: line.consumers.map((handling) => ({
+      ...handling,
+      writes: journey?.handlings.get(handling.consumer)?.writes ?? [],
+    })),
   }
 }
 

@@ -4,6 +4,7 @@ import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import { ActionRefused } from '../console-state.js'
+import { readErrorLine } from '../watch/log-lines.js'
 
 /**
  * A function or function URL lists its console buttons under this key in its CloudFormation metadata. `{uuid}` becomes
@@ -87,14 +88,16 @@ const MAX_SHOWN = 300
 /** The timeout of a request, in milliseconds. It is long because the function may have to start first. */
 const REQUEST_TIMEOUT = 60_000
 
+type SenderCloud = Pick<LocalCloud, 'invoke' | 'listen' | 'resources'>
+
 /** Sends the app's sample requests. */
 export class RequestSender {
-  readonly #cloud: Pick<LocalCloud, 'invoke'>
+  readonly #cloud: SenderCloud
   readonly #requests: readonly AddressedRequest[]
   #lastUuid: string | undefined
 
   /** @param requests all requests that the app declares, because one may depend on another being sent first */
-  constructor(cloud: Pick<LocalCloud, 'invoke'>, requests: readonly AddressedRequest[]) {
+  constructor(cloud: SenderCloud, requests: readonly AddressedRequest[]) {
     this.#cloud = cloud
     this.#requests = requests
   }
@@ -108,7 +111,7 @@ export class RequestSender {
     const filled: AddressedRequest = JSON.parse(
       template.replaceAll('{uuid}', uuid).replaceAll('{last-uuid}', this.#lastUuid ?? ''),
     )
-    const answer = 'url' in filled ? await sendHttpRequest(filled) : await this.#invoke(filled)
+    const answer = 'url' in filled ? await this.#callUrl(filled) : await this.#invoke(filled)
     if (template.includes('{uuid}')) this.#lastUuid = uuid
     return `${request.name}: ${answer}.`
   }
@@ -123,6 +126,25 @@ export class RequestSender {
     return first === undefined
       ? 'this request depends on an earlier one, but no request has a {uuid}'
       : `this request depends on "${first.name}". Send that first`
+  }
+
+  /** A function URL only answers "Internal Server Error", so the reason comes from the function's log. */
+  async #callUrl(request: SampleHttpRequest & { readonly url: string }): Promise<string> {
+    const urls = this.#cloud.resources('AWS::Lambda::Url')
+    const functionArn = urls.find(({ attributes }) => attributes['FunctionUrl'] === request.url)?.ref
+    let logged: string | undefined
+    const unlisten = this.#cloud.listen({
+      onLogLine: ({ functionName, line }) => {
+        if (functionName === functionArn?.split(':')[6]) logged = readErrorLine(line) ?? logged
+      },
+    })
+    const response = await sendHttpRequest(request).finally(unlisten)
+    const answer = await response.text()
+    if (response.ok) return `responded with ${response.status}`
+    const reason = logged === undefined ? '' : `. The function logged: ${logged}`
+    throw new ActionRefused(
+      `${request.name}: responded with ${response.status}, ${answer.slice(0, MAX_SHOWN)}${reason}`,
+    )
   }
 
   async #invoke({
@@ -140,15 +162,12 @@ function targetOf(request: AddressedRequest): string {
   return 'url' in request ? request.url : request.functionName
 }
 
-async function sendHttpRequest(request: SampleHttpRequest & { readonly url: string }): Promise<string> {
-  const { name, method = 'POST', path, body, url } = request
-  const response = await fetch(new URL(path, url), {
+async function sendHttpRequest(request: SampleHttpRequest & { readonly url: string }): Promise<Response> {
+  const { method = 'POST', path, body, url } = request
+  return fetch(new URL(path, url), {
     method,
     headers: { 'content-type': 'application/json' },
     ...(body === undefined ? {} : { body: JSON.stringify(body) }),
     signal: AbortSignal.timeout(REQUEST_TIMEOUT),
   })
-  const answer = await response.text()
-  if (response.ok) return `responded with ${response.status}`
-  throw new ActionRefused(`${name}: responded with ${response.status}, ${answer.slice(0, MAX_SHOWN)}`)
 }

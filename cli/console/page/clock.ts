@@ -19,3 +19,14 @@ const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle
 export function clockText(at: number): string {
   return TIME.format(at)
 }
+
+const DATE_TIME = new Intl.DateTimeFormat(undefined, {
+  dateStyle: 'medium',
+  timeStyle: 'medium',
+  hourCycle: 'h23',
+})
+
+/** Like `clockText`, for a time that may be days away. */
+export function dateTimeText(at: number): string {
+  return DATE_TIME.format(at)
+}

@@ -1,17 +1,20 @@
-import type { JSX, TargetedMouseEvent } from 'preact'
+import type { ComponentChildren, JSX, TargetedMouseEvent } from 'preact'
 import { useState } from 'preact/hooks'
 import { ageText } from '../../commands/text.js'
 import type { EventLine } from '../console-state.js'
+import { ConsumerLabel, isInTrouble, StatusLabel } from './labels.js'
 
 export interface EventListProps {
   readonly lines: readonly EventLine[]
   readonly now: number
   readonly openedId: string | undefined
   readonly open: (eventId: string) => void
+  /** Shown beside the heading. */
+  readonly children: ComponentChildren
 }
 
 /** The newest events. The list can be paused, because not everyone can read moving content. */
-export function EventList({ lines, now, openedId, open }: EventListProps): JSX.Element {
+export function EventList({ lines, now, openedId, open, children }: EventListProps): JSX.Element {
   const [held, setHeld] = useState<readonly EventLine[]>()
   const shown = held ?? lines
   return (
@@ -20,6 +23,7 @@ export function EventList({ lines, now, openedId, open }: EventListProps): JSX.E
         <h2 id="newest" tabIndex={-1}>
           Newest events
         </h2>
+        {children}
         <button
           type="button"
           aria-pressed={held !== undefined}
@@ -37,41 +41,41 @@ export function EventList({ lines, now, openedId, open }: EventListProps): JSX.E
               <th scope="col">Event</th>
               <th scope="col">Aggregate</th>
               <th scope="col">Status</th>
-              <th scope="col">Consumed by</th>
+              <th scope="col">Consumers</th>
               <th scope="col">Age</th>
             </tr>
           </thead>
           <tbody>
-            {shown.map(
-              ({ eventId, type, aggregate, status, errorCode, consumedBy, givenUpBy, writtenAt }) => (
-                // Keyboard users open the event with the button on its name.
-                <tr key={eventId} class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
-                  <th scope="row">
-                    <button
-                      type="button"
-                      class="link"
-                      aria-expanded={eventId === openedId}
-                      onClick={() => open(eventId)}
-                    >
-                      {type}
-                    </button>
-                  </th>
-                  <td class="aggregate" title={aggregate}>
-                    {aggregate}
-                  </td>
-                  <td class="outcome-of">
-                    <span class={`status ${status}`}>{status}</span>
-                    {errorCode !== null && status !== 'published' && ` ${errorCode}`}
-                  </td>
-                  <td class="consumers">
-                    {[...consumedBy, ...givenUpBy.map((name) => `${name} gave up`)].join(', ')}
-                  </td>
-                  <td class="age">
-                    {writtenAt === null ? '' : ageText(Math.max(0, Math.round((now - writtenAt) / 1_000)))}
-                  </td>
-                </tr>
-              ),
-            )}
+            {shown.map(({ eventId, type, aggregate, status, errorCode, consumers, writtenAt }) => (
+              // Keyboard users open the event with the button on its name.
+              <tr key={eventId} class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
+                <th scope="row">
+                  <button
+                    type="button"
+                    class="link"
+                    aria-expanded={eventId === openedId}
+                    onClick={() => open(eventId)}
+                  >
+                    {type}
+                  </button>
+                </th>
+                <td class="aggregate" title={aggregate}>
+                  {aggregate}
+                </td>
+                <td class="outcome-of">
+                  <StatusLabel line={{ status, errorCode }} />
+                </td>
+                <td class="consumers">
+                  {consumers.map((handling) => (
+                    <ConsumerLabel key={handling.consumer} handling={handling} />
+                  ))}
+                  <p class="problem">{consumers.find(isInTrouble)?.note}</p>
+                </td>
+                <td class="age">
+                  {writtenAt === null ? '' : ageText(Math.max(0, Math.round((now - writtenAt) / 1_000)))}
+                </td>
+              </tr>
+            ))}
           </tbody>
         </table>
       )}

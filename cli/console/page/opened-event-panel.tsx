@@ -4,44 +4,51 @@ import { printableLines } from '../../commands/text.js'
 import type { OpenedEvent } from '../console-state.js'
 import { type Act, ActionButton } from './action-button.js'
 import { clockText } from './clock.js'
+import { FlowTree } from './flow-tree.js'
 
 export interface OpenedEventPanelProps {
   readonly eventId: string
   /** The event is reloaded whenever this value changes. */
   readonly news: unknown
   readonly run: Act
+  readonly open: (eventId: string) => void
   readonly close: () => void
 }
 
 /** How many lines of a long text are visible at once. */
 const MAX_ROWS = 20
 
-/** Shows one event: its history, its detail, its dead-letter notice and its row. */
-export function OpenedEventPanel({ eventId, news, run, close }: OpenedEventPanelProps): JSX.Element {
+/** Shows one event: its flow, its history, its detail, its dead-letter notice and its row. */
+export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEventPanelProps): JSX.Element {
   const [event, setEvent] = useState<OpenedEvent>()
   const [problem, setProblem] = useState<string>()
   const [reads, setReads] = useState(0)
   const heading = useRef<HTMLHeadingElement>(null)
   useEffect(() => {
-    heading.current?.focus()
-  }, [])
-  // The panel is almost empty when it takes the focus, and grows past the end of the screen when the event arrives.
-  const isLoaded = event !== undefined
+    heading.current?.focus({ preventScroll: true })
+  }, [eventId])
+  // The panel only has its size once the event has arrived.
+  const loadedId = event?.line.eventId
   useEffect(() => {
-    if (isLoaded) heading.current?.closest('section')?.scrollIntoView({ block: 'nearest' })
-  }, [isLoaded])
-  // Reloads the event whenever `news` or `reads` changes.
+    if (loadedId !== undefined) heading.current?.closest('section')?.scrollIntoView({ block: 'nearest' })
+  }, [loadedId])
+  // A request is never aborted, because a busy app sends news faster than the answers come.
+  const requests = useRef({ sent: 0, shown: 0 }).current
   useEffect(() => {
-    const reading = new AbortController()
-    fetch(`/event?${new URLSearchParams({ id: eventId })}`, { signal: reading.signal })
+    requests.sent += 1
+    const number = requests.sent
+    fetch(`/event?${new URLSearchParams({ id: eventId })}`)
       .then(async (response) => {
         const answer = await response.json()
+        if (number < requests.shown) return
+        requests.shown = number
         setProblem(response.ok ? undefined : answer.message)
-        // An unknown event belongs to a local cloud that has since stopped.
-        if (response.ok || response.status === 404) setEvent(response.ok ? answer : undefined)
+        // After a passing error, the event stays on the page.
+        const keeps = (shown?: OpenedEvent): boolean =>
+          response.status !== 404 && shown?.line.eventId === eventId
+        setEvent((shown) => (response.ok ? answer : keeps(shown) ? shown : undefined))
       })
       .catch(() => undefined)
-    return () => reading.abort()
   }, [eventId, news, reads])
   const runAndRead: Act = async (action, input) => {
     await run(action, input)
@@ -64,17 +71,24 @@ export function OpenedEventPanel({ eventId, news, run, close }: OpenedEventPanel
         </button>
       </div>
       {problem !== undefined && <p class="problem">{problem}</p>}
-      {event !== undefined && <Opened event={event} run={runAndRead} />}
+      {event !== undefined && <Opened event={event} run={runAndRead} open={open} />}
     </section>
   )
 }
 
-function Opened({ event, run }: { readonly event: OpenedEvent; readonly run: Act }): JSX.Element {
-  const { line, journey, row, detail, notice, isRepairable } = event
+function Opened({
+  event,
+  run,
+  open,
+}: { readonly event: OpenedEvent } & Pick<OpenedEventPanelProps, 'run' | 'open'>): JSX.Element {
+  const { line, correlationId, flow, journey, row, detail, notice, isRepairable } = event
   const { eventId, status } = line
   return (
     <>
       <p class="event-id">{eventId}</p>
+      {correlationId !== null && correlationId !== eventId && (
+        <p class="event-id">correlation ID {correlationId}</p>
+      )}
       {status === 'dead' && (
         <div class="buttons">
           {isRepairable && (
@@ -87,6 +101,11 @@ function Opened({ event, run }: { readonly event: OpenedEvent; readonly run: Act
           </ActionButton>
         </div>
       )}
+      <h3>Flow</h3>
+      {correlationId === null && (
+        <p class="note">This event carries no IDs, so the console cannot tell its cause.</p>
+      )}
+      <FlowTree flow={flow} openedId={eventId} open={open} />
       <h3>Journey</h3>
       <ol class="journey">
         {journey.map(({ at, text, isProblem, times }, place) => (

@@ -1,109 +1,79 @@
 import type { ComponentChildren, JSX } from 'preact'
-import { ageText } from '../../commands/text.js'
-import type { LaneState, OutboxState } from '../console-state.js'
+import { ageText, plural } from '../../commands/text.js'
+import type { OutboxState } from '../console-state.js'
 import { type Act, ActionButton } from './action-button.js'
 
 interface PipelineProps {
   readonly outbox: OutboxState
-  readonly isCut: boolean
+  /** The app has several buses. */
+  readonly namesBus: boolean
   readonly now: number
   readonly run: Act
   readonly open: (eventId: string) => void
 }
 
-/** Shows the stages from the table to the consumers, with the sweeper and the dead letters below them. */
-export function Pipeline({ outbox, isCut, now, run, open }: PipelineProps): JSX.Element {
-  const { name, title, table, relay, sweeper, bus, lanes, deadLetters } = outbox
+/** Shows an outbox in one row: the stages from the table to the relay, then the sweeper and the dead letters. */
+export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): JSX.Element {
+  const { name, title, table, relay, sweeper, bus, refused, deadLetters } = outbox
   const since = (at: number): string => ageText(Math.max(0, Math.round((now - at) / 1_000)))
   return (
-    <section aria-labelledby={`outbox-${name}`}>
-      <h2 id={`outbox-${name}`} tabIndex={-1}>
-        {title}
-      </h2>
+    <section class="outbox" aria-labelledby={`outbox-${name}`}>
+      <div>
+        <h2 id={`outbox-${name}`} tabIndex={-1}>
+          {title}
+        </h2>
+        {namesBus && <p class="note">to {bus}</p>}
+        <div class="buttons">
+          <ActionButton run={run} action="poison" input={{ outbox: name }} kind="danger">
+            Poison event
+          </ActionButton>
+          <ActionButton run={run} action="kill" input={{ outbox: name }} kind="danger">
+            Kill the relay
+          </ActionButton>
+        </div>
+      </div>
       <div class="pipeline">
         <Stage
           title="Table"
           count={table.pending}
           unit="pending"
           mood={table.pending > 0 ? 'warning' : undefined}
+          className="leads-on"
         >
           <p class="note">
             {table.oldestPendingAt === null
               ? 'nothing is waiting'
               : `the oldest has waited ${since(table.oldestPendingAt)}`}
           </p>
-          <dl>
-            <dt>published</dt>
-            <dd>{table.published}</dd>
-            <dt>scheduled</dt>
-            <dd>{table.scheduled}</dd>
-            <dt>dead</dt>
-            <dd>{table.dead}</dd>
-          </dl>
+          <p class="note">
+            {table.published} published · {table.scheduled} scheduled
+          </p>
         </Stage>
-        <Stage title="Stream" count={table.pending - table.retrying - table.tooOld} unit="on the way">
+        <Stage
+          title="Stream"
+          count={table.pending - table.retrying - table.tooOld}
+          unit="on the way"
+          className="leads-on"
+        >
           <p class="note">committed, and not yet on the bus</p>
         </Stage>
         <Stage title="Relay" count={relay.sent} unit="sent" mood={relay.running > 0 ? 'busy' : undefined}>
-          <dl>
-            <dt>running</dt>
-            <dd>{relay.running}</dd>
-            <dt>killed or failed</dt>
-            <dd>{relay.failed}</dd>
-          </dl>
+          <p class="note">{relay.failed} killed or failed</p>
+          <p class="note" title="Calls of the relay and the sweeper to EventBridge">
+            {plural(refused, 'call')} refused
+          </p>
         </Stage>
-        <Stage
-          title={bus.isCustom ? 'Custom bus' : 'Event bus'}
-          count={bus.accepted}
-          unit="accepted"
-          mood={isCut ? 'problem' : undefined}
-        >
-          <p class="note">{isCut ? 'EventBridge is cut off' : 'reachable'}</p>
-          <dl>
-            <dt>calls refused</dt>
-            <dd>{bus.refused}</dd>
-            {bus.isCustom && (
-              <>
-                <dt>repeats dropped</dt>
-                <dd>{bus.deduplicated}</dd>
-              </>
-            )}
-          </dl>
-        </Stage>
-        <ul class="lanes" aria-label="Consumers">
-          {lanes.map((lane) => (
-            <Lane
-              key={`${lane.route} ${lane.queue?.name}`}
-              lane={lane}
-              kind={bus.isCustom ? 'Subscriber' : 'Rule'}
-            />
-          ))}
-          {lanes.length === 0 && (
-            <li class="lane">
-              {bus.isCustom ? 'The bus has no subscribers.' : 'The bus has no rules with a target.'}
-            </li>
-          )}
-        </ul>
         <Stage
           title="Sweeper"
           count={sweeper.sent}
           unit="sent"
           mood={sweeper.running > 0 ? 'busy' : undefined}
-          className="sweeper"
         >
-          <p class="note">Runs every minute and sends failed and scheduled events.</p>
-          <dl>
-            <dt>waiting for it</dt>
-            <dd>{table.retrying}</dd>
-            {table.tooOld > 0 && (
-              <>
-                <dt>too old for the relay</dt>
-                <dd>{table.tooOld}</dd>
-              </>
-            )}
-            <dt>last run</dt>
-            <dd>{sweeper.lastAt === null ? 'not yet' : `${since(sweeper.lastAt)} ago`}</dd>
-          </dl>
+          <p class="note">{table.retrying} to retry</p>
+          {table.tooOld > 0 && <p class="note">{table.tooOld} too old for the relay</p>}
+          <p class="note">
+            {sweeper.lastAt === null ? 'has not run yet' : `ran ${since(sweeper.lastAt)} ago`}
+          </p>
         </Stage>
         <DeadLetters
           outbox={name}
@@ -129,67 +99,24 @@ interface StageProps {
 }
 
 /** One stage of the pipeline. */
-function Stage({
+export function Stage({
   title,
   count,
   unit,
   mood = undefined,
-  className = 'flow',
+  className = '',
   children,
 }: StageProps): JSX.Element {
   return (
     <div class={`stage ${mood ?? ''} ${className}`}>
-      <h3>{title}</h3>
-      <p class="count">
-        <strong>{count}</strong> {unit}
-      </p>
+      <div class="title">
+        <h3>{title}</h3>
+        <p class="count">
+          <strong>{count}</strong> {unit}
+        </p>
+      </div>
       {children}
     </div>
-  )
-}
-
-/** Shows a rule or subscriber, its queue and its consumer. */
-function Lane({
-  lane: { name, matched, queue, consumer, deadLetters },
-  kind,
-}: {
-  readonly kind: 'Rule' | 'Subscriber'
-  readonly lane: LaneState
-}): JSX.Element {
-  const isBad = (deadLetters ?? 0) > 0
-  return (
-    <li class={isBad ? 'lane problem' : 'lane'}>
-      <h3>{name}</h3>
-      <dl>
-        <div>
-          <dt>{kind}</dt>
-          <dd>
-            <strong>{matched}</strong> matched
-          </dd>
-        </div>
-        {queue !== null && (
-          <div>
-            <dt>Queue</dt>
-            <dd>
-              <strong>{queue.messages ?? '–'}</strong> waiting
-            </dd>
-          </div>
-        )}
-        <div>
-          <dt>Consumer</dt>
-          <dd>{consumer === null ? 'none' : <ConsumerCount {...consumer} />}</dd>
-        </div>
-      </dl>
-      {isBad && <p class="note">{deadLetters} in its own dead-letter queue</p>}
-    </li>
-  )
-}
-
-function ConsumerCount({ consumed, failed }: NonNullable<LaneState['consumer']>): JSX.Element {
-  return (
-    <>
-      <strong>{consumed}</strong> consumed{failed > 0 && `, ${failed} failed`}
-    </>
   )
 }
 
@@ -207,17 +134,21 @@ function DeadLetters(props: DeadLettersProps): JSX.Element {
   const { outbox, deadLetters, dead, now, run, open } = props
   const { notices, rows } = deadLetters
   return (
-    <div class={dead > 0 ? 'stage dead-letters problem' : 'stage dead-letters'}>
-      <h3>Dead letters</h3>
-      <p class="count">
-        <strong>{dead}</strong> dead, {notices ?? '–'} in the queue
-      </p>
-      {dead === 0 && <p class="note">Events that cannot be sent wait here for you, with the reason.</p>}
-      {dead > 0 && (
-        <ActionButton run={run} action="redrive-all" input={{ outbox }}>
-          Redrive all
-        </ActionButton>
-      )}
+    <Stage
+      title="Dead letters"
+      count={dead}
+      unit="dead"
+      mood={dead > 0 ? 'problem' : undefined}
+      className="dead-letters"
+    >
+      <div class="title">
+        <p class="note">{notices ?? '–'} in the queue</p>
+        {dead > 0 && (
+          <ActionButton run={run} action="redrive-all" input={{ outbox }}>
+            Redrive all
+          </ActionButton>
+        )}
+      </div>
       <ul>
         {rows.map(({ eventId, type, errorCode, writtenAt }) => (
           <li key={eventId}>
@@ -229,6 +160,6 @@ function DeadLetters(props: DeadLettersProps): JSX.Element {
           </li>
         ))}
       </ul>
-    </div>
+    </Stage>
   )
 }

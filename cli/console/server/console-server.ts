@@ -21,8 +21,8 @@ interface ConsoleServerOptions {
   readonly states: StateStream
   /** Returns everything about an event, or undefined if the event is unknown. */
   readonly open: (eventId: string) => Promise<unknown>
-  /** Returns each outbox's history of the aggregate `Type/id`. @throws ActionRefused */
-  readonly history: (aggregate: string) => Promise<unknown>
+  /** Finds an aggregate, an event ID or a correlation ID. @throws ActionRefused */
+  readonly search: (text: string) => Promise<unknown>
   readonly queues: () => Promise<readonly QueueLine[]>
   /** Runs an action and returns a one-line result. @throws ActionRefused */
   readonly act: (action: string, input: unknown) => Promise<string>
@@ -76,7 +76,7 @@ export class ConsoleServer {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     const refused = refusal(request, this.#port)
     if (refused !== undefined) return sendJson(response, refused.status, { message: refused.reason })
-    const { assets, states, open, history, queues, act } = this.#options
+    const { assets, states, open, search, queues, act } = this.#options
     const [path = '/', query] = (request.url ?? '/').split('?')
     if (request.method === 'POST') {
       const [, action] = /^\/actions\/([^/]+)$/.exec(path) ?? []
@@ -85,15 +85,15 @@ export class ConsoleServer {
     }
     if (path === '/state' && request.method === 'GET') return states.add(request, response)
     if (path === '/queues') return sendJson(response, 200, await queues())
-    if (path === '/history')
-      return sendJson(response, 200, await history(new URLSearchParams(query).get('aggregate') ?? ''))
+    if (path === '/search')
+      return sendJson(response, 200, await search(new URLSearchParams(query).get('text') ?? ''))
     if (path === '/event') {
       // The ID is a query parameter, because a handwritten row can have any ID, such as `..`.
       const event = await open(new URLSearchParams(query).get('id') ?? '')
       return sendJson(
         response,
         event === undefined ? 404 : 200,
-        event ?? { message: 'There is no such event' },
+        event ?? { message: 'The console does not remember this event' },
       )
     }
     const asset = assets.get(path)

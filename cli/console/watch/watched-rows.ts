@@ -1,6 +1,6 @@
 import type { KeyNames } from '../../../lib/environment.js'
 import { backlogCounts } from '../../../lib/store/backlog.js'
-import { OWNER, type Owner, ownerOf, PARTITION_PREFIX } from '../../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER, type Owner, ownerOf, PARTITION_PREFIX } from '../../../lib/store/layout.js'
 import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { fenceTime, keyText, type RowKey, rowIdentity } from '../../../lib/store/row.js'
 import type { JsonRecord } from '../../../local/cloud/core/json.js'
@@ -9,6 +9,7 @@ import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { readRows } from '../../commands/shared/rows/read-rows.js'
 import { type SelectedRow, selectedRow } from '../../commands/shared/rows/row-summary.js'
 import type { RowCounts } from '../console-state.js'
+import { readLinks } from './event-ids.js'
 import { type Journeys, rowSteps } from './journeys.js'
 
 /**
@@ -67,7 +68,12 @@ export class WatchedRows {
         const item = items.get(keyText(key))
         const row = item === undefined ? undefined : selectedRow(key, item)
         if (row === undefined) this.#gone(key)
-        else this.#read({ ...row, type: short(row.type), errorCode: short(row.errorCode) }, isPut)
+        else
+          this.#read(
+            { ...row, type: short(row.type), errorCode: short(row.errorCode) },
+            isPut,
+            item?.[ATTRIBUTE.detail],
+          )
       }
     } catch (error) {
       this.touch(touched)
@@ -75,7 +81,7 @@ export class WatchedRows {
     }
   }
 
-  #read(row: NonNullable<ReturnType<typeof selectedRow>>, isPut: boolean): void {
+  #read(row: SelectedRow, isPut: boolean, detail: unknown): void {
     const { open, journeys, now } = this.#options
     const { eventId } = row.identity
     const journey = journeys.of(eventId)
@@ -84,6 +90,7 @@ export class WatchedRows {
     // Counted even if there is no new step, because someone may have edited the detail.
     journey.changes += 1
     open.set(row, isPut && journey.row === undefined)
+    if (journey.correlationId === undefined) Object.assign(journey, readLinks(eventId, detail))
     journey.row = row
     journey.outbox = this.#options.outbox.name
     journey.isGone = false

@@ -146,8 +146,6 @@ function followConsole(url: string): () => object {
   onTestFinished(() => void request.destroy())
   return () => ({
     events: state?.events.length,
-    ...Object.fromEntries(
-      state?.outboxes[0]?.lanes.map(({ name, consumer }) => [name, consumer?.consumed]) ?? [],
-    ),
+    ...Object.fromEntries(state?.lanes.map(({ name, consumer }) => [name, consumer?.consumed]) ?? []),
   })
 }

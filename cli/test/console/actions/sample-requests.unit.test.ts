@@ -51,7 +51,7 @@ it('fills in a new UUID for each request, or the previous one for {last-uuid}', 
     { ...place, url: 'http://127.0.0.1:1/' },
     { ...write, functionName },
   ]
-  const sender = new RequestSender({ invoke }, others)
+  const sender = new RequestSender({ invoke, listen: vi.fn(), resources: () => [] }, others)
   await expect(sender.send({ ...repeat, functionName })).rejects.toThrow(
     'Repeat it: this request depends on "Write a note". Send that first.',
   )
@@ -68,7 +68,10 @@ it('fills in a new UUID for each request, or the previous one for {last-uuid}', 
 it('reports the error of a function that rejects a request', async () => {
   const invoke = async () =>
     ({ kind: 'function-error', errorType: 'OutboxError', errorMessage: 'No table' }) as const
-  const sent = new RequestSender({ invoke }, []).send({ ...write, functionName: 'Notes-Writer' })
+  const sent = new RequestSender({ invoke, listen: vi.fn(), resources: () => [] }, []).send({
+    ...write,
+    functionName: 'Notes-Writer',
+  })
   await expect(sent).rejects.toThrow('Write a note: OutboxError, No table')
 })
 

@@ -46,10 +46,10 @@ const stage = (title: string): Locator =>
 /** The newest event's line. */
 const newest = (): Locator => page.locator('tbody tr').first()
 
-const history = (): Locator => page.getByRole('region', { name: 'What happened to an aggregate?' })
+const history = (): Locator => page.locator('.history')
 
 async function search(aggregate: string): Promise<void> {
-  await history().getByLabel('Aggregate', { exact: true }).fill(aggregate)
+  await page.getByLabel('Aggregate, event ID or correlation ID').fill(aggregate)
   await button('Search').click()
 }
 
@@ -75,19 +75,19 @@ it('shows how an order goes from the table to its consumers', async () => {
   await button('Place an order').click()
   await outcome('responded with 201')
   await newest()
-    .filter({ hasText: /OrderPlaced.*published.*audit/ })
+    .filter({ hasText: /OrderPlaced.*published.*audit handled/ })
     .waitFor()
   await stage('Table').getByText('nothing is waiting').waitFor()
 
   await newest().getByRole('button').click()
-  const journey = page.getByRole('region', { name: 'OrderPlaced' }).getByRole('listitem')
+  const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li')
   await journey.filter({ hasText: 'Handled by audit' }).waitFor()
   const steps = (await journey.allTextContents()).map((step) => step.replace(/^[\d:.]+/, ''))
-  // The row may be marked before or after the rule is looked at, and the first poll began before the console did.
+  // The row may be marked before or after the rule is looked at.
   expect(steps.filter((step) => !/PUBLISHED|Handed to/.test(step))).toEqual([
     'Committed by OrdersApi',
     'The relay received it from the stream',
-    'On the bus Outbox/EventBus, sent by the relay',
+    'On the bus Orders/Outbox/EventBus, sent by the relay',
     'Matched by the rule of audit, and put into its queue',
     'Handled by audit',
   ])
@@ -97,13 +97,16 @@ it('shows how an order goes from the table to its consumers', async () => {
 
 it('finds what happened to an order, and says when the text names no aggregate', async () => {
   await search('42')
-  await history().getByText('Expected <Type>/<id>, such as Order/42.').waitFor()
+  await history().getByText('To find an aggregate, write <Type>/<id>, such as Order/42.').waitFor()
   await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
   await search(await newest().locator('.aggregate').innerText())
   await history().getByText('OrderPlaced').waitFor()
   const answer = await history().locator('article').innerText()
   expect(answer).toMatch(/the outbox\s+published/)
   expect(answer).toMatch(/shipping\s+not meant for it/)
+  await history().getByRole('button', { name: 'OrderPlaced' }).click()
+  await page.getByLabel('Flow').getByText('audit handled').waitFor()
+  await button('Close').click()
 })
 
 it('shows the waiting events and their age during an outage, and their delivery after it', async () => {
@@ -124,14 +127,16 @@ it('shows the waiting events and their age during an outage, and their delivery 
   await advance('15 min')
   await stage('Table').getByText('nothing is waiting').waitFor()
   await newest()
-    .filter({ hasText: /published.*audit/ })
+    .filter({ hasText: /published.*audit handled/ })
     .waitFor()
   await expectJourneyStep('The relay could not send it: EventBridge is not responding')
 })
 
 it('shows the dead letter of a poison event, and delivers it after the repair', async () => {
   await button('Poison event').click()
-  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  await stage('Dead letters')
+    .filter({ hasText: /1 dead\s*1 in the queue/ })
+    .waitFor()
   await stage('Dead letters').getByRole('listitem').getByRole('button').click()
   const notice = page.getByLabel('Notice in the dead-letter queue')
   await notice.waitFor()
@@ -147,21 +152,27 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
   await button('Redrive').click()
   await outcome('1 event redriven')
   await advance('1 min')
-  await stage('Dead letters').getByText('0 dead, 0 in the queue').waitFor()
+  await stage('Dead letters')
+    .filter({ hasText: /0 dead\s*0 in the queue/ })
+    .waitFor()
   await page.getByRole('listitem').filter({ hasText: 'Handed to audit' }).waitFor()
   await newest()
-    .filter({ hasText: /published.*audit/ })
+    .filter({ hasText: /published.*audit handled/ })
     .waitFor()
   await button('Close').click()
 })
 
 it('redrives all dead letters together, and an unrepaired one dies again', async () => {
   await button('Poison event').click()
-  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  await stage('Dead letters')
+    .filter({ hasText: /1 dead\s*1 in the queue/ })
+    .waitFor()
   await button('Redrive all').click()
   await outcome('Still broken: Order/')
   await advance('1 min')
-  await stage('Dead letters').getByText('1 dead, 1 in the queue').waitFor()
+  await stage('Dead letters')
+    .filter({ hasText: /1 dead\s*1 in the queue/ })
+    .waitFor()
   // A click anywhere on the line opens the event.
   await newest().getByRole('cell').last().click()
   // Both steps share one line if the console did not read the row between them.
@@ -174,12 +185,10 @@ it('shows a relay that is killed with its batch, and that nothing is lost', asyn
   await button('Kill the relay').click()
   await outcome('The relay was idle')
   await button('Place an order').click()
-  await stage('Relay')
-    .getByText(/killed or failed\s*1/)
-    .waitFor()
+  await stage('Relay').getByText('1 killed or failed').waitFor()
   await advance('1 min')
   await newest()
-    .filter({ hasText: /published.*audit/ })
+    .filter({ hasText: /published.*audit handled/ })
     .waitFor()
   await expectJourneyStep('The relay was killed while handling it')
 })
@@ -322,9 +331,9 @@ it('fits a phone screen without horizontal scrolling', async () => {
 it('scrolls an opened event into view on a phone', async () => {
   await button('Close').click()
   await newest().getByRole('button').click()
-  const firstStep = page.locator('.journey li').first()
-  await firstStep.waitFor()
-  await expect.poll(async () => (await firstStep.boundingBox())?.y).toBeLessThan(350)
+  const firstEvent = page.locator('.flow li').first()
+  await firstEvent.waitFor()
+  await expect.poll(async () => (await firstEvent.boundingBox())?.y).toBeLessThan(350)
 })
 
 it('shows the result of a button at any scroll position', async () => {

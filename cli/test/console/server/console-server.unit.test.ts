@@ -13,7 +13,7 @@ async function start(port = 0): Promise<string> {
   const server = new ConsoleServer({
     assets: new Map([['/', { type: 'text/html', body: Buffer.from('<!doctype html>') }]]),
     states,
-    history: async () => [],
+    search: async () => [],
     queues: async () => [],
     open: async (eventId) => (eventId === 'unknown' ? undefined : { eventId }),
     act,

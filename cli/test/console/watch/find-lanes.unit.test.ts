@@ -17,7 +17,7 @@ const clients = {
 it.each(['Subscriber', 'SubscriberFromEarliest', 'FifoSubscriber', 'FifoSubscriberFromEarliest'])(
   'names a lane after the construct that contains its %s',
   async (id) => {
-    const lanes = await findLanes(clients, { resources: () => [] }, BUS, () => `Mail/${id}`)
+    const lanes = await findLanes(clients, { resources: () => [] }, [BUS], () => `Mail/${id}`)
     expect(lanes.map(({ name }) => name)).toEqual(['Mail'])
   },
 )

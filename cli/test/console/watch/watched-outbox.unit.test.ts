@@ -8,7 +8,7 @@ import type { WatchedBus } from '../../../console/watch/watched-bus.js'
 import { WatchedOutbox, type WatchedOutboxOptions } from '../../../console/watch/watched-outbox.js'
 
 const journeys = new Journeys()
-const bus = { name: 'Bus', step: 'On the bus', accepted: 0, lanes: () => [] } as unknown as WatchedBus
+const bus = { name: 'Bus', step: 'On the bus' } as unknown as WatchedBus
 
 /** The construct has the same ID in each stack, so its functions have the same logical IDs too. */
 function outboxOf(stack: string): WatchedOutbox {
@@ -61,6 +61,6 @@ it('counts accepted entries as sent, and failed calls as refused', () => {
   one.onCall(call('PutEvents', ['failed'], 'ConnectionReset'))
   // In an outage, the relay makes this call before it sends anything.
   one.onCall(call('DescribeEventBus', [], 'ServiceUnavailable'))
-  const { relay, bus: counts } = one.state()
-  expect([relay.sent, counts.refused]).toEqual([1, 2])
+  const { relay, refused } = one.state()
+  expect([relay.sent, refused]).toEqual([1, 2])
 })

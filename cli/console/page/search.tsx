@@ -7,29 +7,43 @@ import {
   stateText,
   versionLabel,
 } from '../../commands/history/history.js'
-import type { EventLine } from '../console-state.js'
+import type { EventLine, SearchAnswer } from '../console-state.js'
 
-/** Shows what `outbox history` prints. @param lines the newest events, whose aggregates the field suggests */
-export function HistorySearch({ lines }: { readonly lines: readonly EventLine[] }): JSX.Element {
+interface SearchProps {
+  /** The newest events, whose aggregates the field suggests. */
+  readonly lines: readonly EventLine[]
+  readonly open: (eventId: string) => void
+}
+
+/** Opens the flow of an event ID or a correlation ID. For an aggregate, it shows what `outbox history` prints. */
+export function Search({ lines, open }: SearchProps): JSX.Element {
   const [answer, setAnswer] = useState<readonly History[] | string>('')
   const searches = useRef(0)
   const search = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault()
-    const aggregate = String(new FormData(event.currentTarget).get('aggregate'))
+    const text = String(new FormData(event.currentTarget).get('text'))
     searches.current += 1
     const mine = searches.current
     setAnswer('Searching …')
-    const found = await fetchHistory(aggregate)
-    if (mine === searches.current) setAnswer(found)
+    const found = await fetchAnswer(text)
+    if (mine !== searches.current) return
+    if (typeof found === 'string') return setAnswer(found)
+    setAnswer(found.histories)
+    if (found.eventId !== null) open(found.eventId)
   }
   return (
-    <section class="history" aria-labelledby="history">
-      <h2 id="history">What happened to an aggregate?</h2>
-      <form onSubmit={search}>
-        <label>
-          Aggregate
-          <input name="aggregate" list="aggregates" placeholder="Order/42" autocomplete="off" required />
-        </label>
+    <>
+      <form class="search" onSubmit={search}>
+        <input
+          type="search"
+          name="text"
+          list="aggregates"
+          aria-label="Aggregate, event ID or correlation ID"
+          placeholder="Order/42, an event ID or a correlation ID"
+          autocomplete="off"
+          required
+          onInput={({ currentTarget }) => currentTarget.value === '' && setAnswer('')}
+        />
         <datalist id="aggregates">
           {[...new Set(lines.map(({ aggregate }) => aggregate))].map((aggregate) => (
             <option key={aggregate} value={aggregate}>
@@ -39,36 +53,41 @@ export function HistorySearch({ lines }: { readonly lines: readonly EventLine[] 
         </datalist>
         <button type="submit">Search</button>
       </form>
-      <div aria-live="polite">
+      <div class="history" aria-live="polite">
         {typeof answer === 'string' ? (
           <p class="empty">{answer}</p>
         ) : (
           answer.map((history) => (
-            <Answer key={history.outbox} history={history} isNamed={answer.length > 1} />
+            <Answer key={history.outbox} history={history} isNamed={answer.length > 1} open={open} />
           ))
         )}
       </div>
-    </section>
+    </>
   )
 }
 
-/** One history for each outbox, or a message that says what went wrong. Never rejects. */
-async function fetchHistory(aggregate: string): Promise<readonly History[] | string> {
+/** The answer, or a message that says what went wrong. Never rejects. */
+async function fetchAnswer(text: string): Promise<SearchAnswer | string> {
   try {
-    const answer = await (await fetch(`/history?${new URLSearchParams({ aggregate })}`)).json()
-    return Array.isArray(answer) ? answer : answer.message
+    const response = await fetch(`/search?${new URLSearchParams({ text })}`)
+    const answer = await response.json()
+    return response.ok ? answer : answer.message
   } catch {
     return 'The local cloud is not responding. Is it still running?'
   }
 }
 
-function Answer({ history, isNamed }: { readonly history: History; readonly isNamed: boolean }): JSX.Element {
+function Answer({
+  history,
+  isNamed,
+  open,
+}: { readonly history: History; readonly isNamed: boolean } & Pick<SearchProps, 'open'>): JSX.Element {
   return (
     <>
       {isNamed && <h3>{history.outbox}</h3>}
       {history.events.length === 0 && <p class="empty">{noEventsText(history)}</p>}
       {history.events.map((event) => (
-        <Event key={event.eventId} event={event} />
+        <Event key={event.eventId} event={event} open={open} />
       ))}
       {[...history.skips, ...history.positions].map(({ note }) => (
         <p key={note}>{note}</p>
@@ -82,12 +101,15 @@ function Answer({ history, isNamed }: { readonly history: History; readonly isNa
   )
 }
 
-function Event({ event }: { readonly event: HistoryEvent }): JSX.Element {
+function Event({ event, open }: { readonly event: HistoryEvent } & Pick<SearchProps, 'open'>): JSX.Element {
   const { eventId, type, occurredAt, correlationId, status, note, consumers } = event
   return (
     <article>
       <p>
-        <strong>{type}</strong> {versionLabel(event)}{' '}
+        <button type="button" class="link" onClick={() => open(eventId)}>
+          {type}
+        </button>{' '}
+        {versionLabel(event)}{' '}
         <span class="event-id">
           {occurredAt} {eventId}
           {correlationId !== null && correlationId !== eventId && ` correlationId ${correlationId}`}

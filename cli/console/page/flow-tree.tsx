@@ -1,0 +1,97 @@
+import { Fragment, type JSX } from 'preact'
+import { plural } from '../../commands/text.js'
+import type { Flow, FlowEvent, FlowNode } from '../console-state.js'
+import { dateTimeText } from './clock.js'
+import { ConsumerLabel, isInTrouble, StatusLabel, shortenUuids } from './labels.js'
+
+interface Navigation {
+  readonly openedId: string
+  readonly open: (eventId: string) => void
+}
+
+/** Shows what caused an event and what it caused, with each consumer's part. */
+export function FlowTree({
+  flow: { roots, omitted },
+  ...navigation
+}: Navigation & { readonly flow: Flow }): JSX.Element {
+  return (
+    <>
+      {omitted > 0 && (
+        <p class="note">
+          This flow is cut short, and leaves out {plural(omitted, 'event')}. Open an event to see those around
+          it.
+        </p>
+      )}
+      <ul class="flow" aria-label="Flow">
+        {roots.map(({ cause, ...node }) => (
+          <Fragment key={node.event.eventId}>
+            {cause?.isForgotten === true && (
+              <li class="note">
+                Caused by <code>{cause.eventId}</code>, which the console has forgotten or never saw:
+              </li>
+            )}
+            {cause?.isForgotten === false && (
+              <li class="note">
+                <button type="button" class="link" onClick={() => navigation.open(cause.eventId)}>
+                  Show the earlier causes
+                </button>
+              </li>
+            )}
+            <Node node={node} {...navigation} />
+          </Fragment>
+        ))}
+      </ul>
+    </>
+  )
+}
+
+function Node({
+  node: { event, children, omitted },
+  openedId,
+  open,
+}: Navigation & { readonly node: FlowNode }): JSX.Element {
+  const { eventId, type, aggregate, status, writer, dueAt, isUnmatched, consumers } = event
+  return (
+    <li>
+      <div class="flow-event" aria-current={eventId === openedId}>
+        <p class="title">
+          <button type="button" class="link" onClick={() => open(eventId)}>
+            {type}
+          </button>
+          <code title={aggregate}>{shortenUuids(aggregate)}</code>
+          {writer !== null && <span class="note">by {writer}</span>}
+          {(status !== 'published' || consumers.length === 0) && <StatusLabel line={event} />}
+          {dueAt !== null && <span class="note">for {dateTimeText(dueAt)}</span>}
+          {isUnmatched && consumers.length === 0 && <span class="note">to no consumer</span>}
+        </p>
+        {consumers.map((handling) => (
+          <Consumer key={handling.consumer} handling={handling} />
+        ))}
+      </div>
+      {children.length + omitted > 0 && (
+        <ul>
+          {children.map((child) => (
+            <Node key={child.event.eventId} node={child} openedId={openedId} open={open} />
+          ))}
+          {omitted > 0 && <li class="note">… {plural(omitted, 'more event')}</li>}
+        </ul>
+      )}
+    </li>
+  )
+}
+
+function Consumer({ handling }: { readonly handling: FlowEvent['consumers'][number] }): JSX.Element {
+  const { note, writes } = handling
+  return (
+    <p class="handling">
+      <ConsumerLabel handling={handling} />
+      {note !== null && <span class={isInTrouble(handling) ? 'problem' : undefined}>{note}</span>}
+      {writes.map(({ table, key, isDeleted }, place) => (
+        <span key={place} title={`${key.join(' / ')} in ${table}`}>
+          {isDeleted ? 'deleted' : 'wrote'}{' '}
+          {key.length === 0 ? `an item in ${table}` : <code>{shortenUuids(key.join(' / '))}</code>}
+        </span>
+      ))}
+    </p>
+  )
+}

@@ -1,0 +1,51 @@
+import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
+import { DEFAULT_LIMIT } from '../commands/history/command.js'
+import type { History } from '../commands/history/history.js'
+import { readHistory } from '../commands/history/read-history.js'
+import type { AwsClients } from '../commands/shared/aws/clients.js'
+import { resolveAggregate } from '../commands/shared/with-outbox.js'
+import { ActionRefused, type SearchAnswer } from './console-state.js'
+import type { ConsoleWatch } from './watch/console-watch.js'
+
+/**
+ * Finds a remembered event by its ID or correlation ID, and an aggregate as `outbox history` does. A text can be both,
+ * because users may choose their correlation IDs.
+ *
+ * @param now the local cloud's time, in milliseconds since the epoch
+ * @throws ActionRefused if the text is neither
+ * @throws the SDK's error
+ */
+export async function search(
+  clients: AwsClients,
+  { journeys, outboxes }: Pick<ConsoleWatch, 'journeys' | 'outboxes'>,
+  text: string,
+  now: number,
+): Promise<SearchAnswer> {
+  const events = journeys.withRows()
+  const isWanted = (id: string | undefined): boolean => id?.trim() === text.trim()
+  const event =
+    events.find(({ eventId }) => isWanted(eventId)) ??
+    events.find(({ correlationId }) => isWanted(correlationId))
+  const given = parseAggregate(text)
+  if (given === undefined) {
+    if (event !== undefined) return { eventId: event.eventId, histories: [] }
+    throw new ActionRefused(
+      'The console remembers no event with this ID or correlation ID. To find an aggregate, write <Type>/<id>, such as Order/42.',
+    )
+  }
+  const histories: History[] = []
+  // One at a time, because outboxes can share a consumer, and a reader hides its dead letters from others.
+  for (const { outbox } of outboxes) {
+    const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
+    histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
+  }
+  return { eventId: event?.eventId ?? null, histories }
+}
+
+function parseAggregate(text: string): AggregateName | undefined {
+  try {
+    return aggregateArgument(text)
+  } catch {
+    return undefined
+  }
+}

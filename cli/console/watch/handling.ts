@@ -1,0 +1,95 @@
+import type { HandlingLine, WrittenItem } from '../console-state.js'
+
+/**
+ * What one consumer has done with one event. Each method takes something that the console has seen, and the state
+ * follows from that alone. If a message disappears without an explanation, the state is `unknown`.
+ */
+export class Handling {
+  /** What the handler wrote through `tx`. */
+  writes: readonly WrittenItem[] = []
+  /** Increases with each change, so that a slow look at the queues cannot undo a newer fact. */
+  version = 0
+  #state: HandlingLine['state'] = 'unknown'
+  #note: string | null = 'The bus matched it, but the console has not seen it arrive'
+  #error: string | null = null
+  #hasArrived = false
+  /** The inbox has the event. No later delivery can change that. */
+  #isRecorded = false
+
+  get state(): HandlingLine['state'] {
+    return this.#state
+  }
+
+  /** The last error, until the event is handled. */
+  get error(): string | null {
+    return this.#error
+  }
+
+  get isDone(): boolean {
+    return this.#state === 'handled' || this.#state === 'skipped'
+  }
+
+  describe(): Omit<HandlingLine, 'consumer'> {
+    return { state: this.#state, note: this.#note }
+  }
+
+  /** A message is in the queue, or in an invocation. A failing event stays failing until a try succeeds. */
+  arrive(): void {
+    const staysAsItIs =
+      this.isDone || this.#state === 'waiting' || (this.#state === 'failing' && this.#hasArrived)
+    this.#hasArrived = true
+    this.version += 1
+    if (!staysAsItIs) this.#set('waiting', null)
+  }
+
+  hold(): void {
+    this.#set('waiting', 'Held until the earlier events of its aggregate are handled')
+  }
+
+  fail(error: string): void {
+    this.#error = error
+    this.#set('failing', error)
+  }
+
+  /** @param reason shown if no try has logged an error */
+  giveUp(reason?: string): void {
+    if (this.#state !== 'failing') this.#error = reason ?? this.#error
+    this.#set('gaveUp', this.#error)
+  }
+
+  /** The inbox has the event. @param writes undefined if the console did not see the commit */
+  record(writes: readonly WrittenItem[] = this.writes): void {
+    this.succeed()
+    this.writes = writes
+    this.#isRecorded = true
+  }
+
+  succeed(): void {
+    this.#error = null
+    this.#set('handled', null)
+  }
+
+  skip(): void {
+    this.#set('skipped', 'It finished the message without a commit for this event')
+  }
+
+  /** Takes where the event's messages are. SQS moves, expires and purges them without a call that names them. */
+  locate(isQueued: boolean, isDeadLetter: boolean): void {
+    // A message is in both queues while a consumer or a redrive moves it.
+    if (this.isDone || (isQueued && isDeadLetter)) return
+    if (isQueued) this.arrive()
+    else if (isDeadLetter) this.giveUp()
+    else if (this.#state === 'gaveUp') {
+      this.#error = null
+      this.#set('gaveUp', 'Its dead letter has left the queue: it was dropped, moved or has expired')
+    } else if (this.#hasArrived)
+      this.#set('unknown', 'Its message has left the queue, and the console did not see it handled')
+  }
+
+  #set(state: HandlingLine['state'], note: string | null): void {
+    this.version += 1
+    if (this.#isRecorded) return
+    this.#state = state
+    this.#note = note
+  }
+}
