@@ -50,24 +50,28 @@ const PSEUDO_PARAMETERS: Readonly<Record<string, string>> = {
 
 // CloudFormation generates names of up to 64 characters for most resources, and up to 80 for queues.
 const NAME = 'x'.repeat(80)
+const UUID = 'x'.repeat(36)
 const ARN = `arn:aws-us-gov:dynamodb:ap-southeast-1:111122223333:table/${NAME}`
 
 /** Replaces references with the longest values that they can have after deployment, for limits on length. */
-export function deployedValue(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(deployedValue)
+export function deployedValue(value: unknown, resources?: DeployedTemplate['resources']): unknown {
+  const resolve = (inner: unknown): unknown => deployedValue(inner, resources)
+  if (Array.isArray(value)) return value.map(resolve)
   if (!isRecord(value)) return value
   const [only, ...others] = Object.entries(value)
   if (only !== undefined && others.length === 0) {
     const [name, argument] = only
+    if (name === 'Ref' && resources?.get(String(argument))?.Type === 'AWS::Lambda::EventSourceMapping')
+      return UUID
     if (name === 'Ref') return PSEUDO_PARAMETERS[String(argument)] ?? NAME
-    if (name === 'Fn::Join' && Array.isArray(argument)) return joined(argument)
+    if (name === 'Fn::Join' && Array.isArray(argument)) return joined(argument.map(resolve))
     if (name.startsWith('Fn::')) return ARN
   }
-  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, deployedValue(inner)]))
+  return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, resolve(inner)]))
 }
 
 function joined([delimiter, parts]: readonly unknown[]): string {
-  return Array.isArray(parts) ? parts.map(deployedValue).join(String(delimiter)) : ARN
+  return Array.isArray(parts) ? parts.join(String(delimiter)) : ARN
 }
 
 export interface Synthesised {

@@ -101,7 +101,7 @@ function policies(
   const found = new Map<string, JsonRecord[]>()
   for (const [id, resource] of resources)
     for (const { to, document } of attachedBy(id, resource)) {
-      const value = deployedValue(document)
+      const value = deployedValue(document, resources)
       if (isRecord(value)) found.set(to, [...(found.get(to) ?? []), value])
     }
   return found
