@@ -119,7 +119,12 @@ export interface LaneState {
   /** Null if the target is not a queue. */
   readonly queue: { readonly messages: number | null } | null
   /** Null if no function receives the events. */
-  readonly consumer: { readonly name: string; readonly consumed: number } | null
+  readonly consumer: {
+    readonly name: string
+    readonly consumed: number
+    /** Invocations that ended with an error. This counts even if their input names no event. */
+    readonly failed: number
+  } | null
   /** The number of messages in the consumer's dead-letter queue. Null if it is unknown, or there is no such queue. */
   readonly deadLetters: number | null
   /** How many events failed at their last try, not counting dead letters. */

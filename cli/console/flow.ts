@@ -57,7 +57,9 @@ export function buildFlow<Event extends LinkedEvent, Shown>(
       omitted: children.filter((child) => !levels.has(child)).length,
     }
   }
-  const roots = members
+  const omitted = members.length - levels.size
+  // In a large flow, the opened event's own tree comes first, so that the user need not search for it.
+  const roots = (omitted > 0 ? [...levels.keys()] : members)
     .filter((event) => levels.get(event) === 0)
     .map((event) => {
       const { causationId: eventId } = event
@@ -65,7 +67,7 @@ export function buildFlow<Event extends LinkedEvent, Shown>(
         eventId === undefined ? null : { eventId, isForgotten: graph.causeOf(event) === undefined }
       return { ...buildNode(event), cause }
     })
-  return { roots, omitted: members.length - levels.size }
+  return { roots, omitted }
 }
 
 class CauseGraph<Event extends LinkedEvent> {

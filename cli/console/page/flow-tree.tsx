@@ -18,8 +18,8 @@ export function FlowTree({
     <>
       {omitted > 0 && (
         <p class="note">
-          This flow is cut short, and leaves out {plural(omitted, 'event')}. Open an event to see those around
-          it.
+          This flow is cut short, and leaves out {plural(omitted, 'remembered event')}. Open an event to see
+          those around it.
         </p>
       )}
       <ul class="flow" aria-label="Flow">

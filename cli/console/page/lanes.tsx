@@ -63,6 +63,7 @@ function Lane({ lane, namesBus, open }: LaneProps): JSX.Element {
     `${matched} matched`,
     queue === null ? [] : `${queue.messages ?? '–'} queued`,
     consumer === null ? 'no function' : `${consumer.consumed} handled`,
+    consumer?.failed ? plural(consumer.failed, 'failed invocation') : [],
   ].flat()
   return (
     <li class={trouble.length > 0 ? 'lane problem' : 'lane'}>

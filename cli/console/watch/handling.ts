@@ -73,6 +73,12 @@ export class Handling {
     this.#set('skipped', 'It finished the message without a commit for this event')
   }
 
+  /** A deployment has removed the lane. Its queue may live on, but the console no longer sees it. */
+  loseTrack(): void {
+    if (!this.isDone)
+      this.#set('unknown', 'A deployment has removed its rule or subscriber, or replaced its queue')
+  }
+
   /** Takes where the event's messages are. SQS moves, expires and purges them without a call that names them. */
   locate(isQueued: boolean, isDeadLetter: boolean): void {
     // A message is in both queues while a consumer or a redrive moves it.

@@ -56,6 +56,11 @@ it('keeps the opened event and its effect among 10,000 siblings', () => {
   expect(roots[0]?.omitted).toBe(9_902)
 })
 
+it("begins a flow that is cut short with the opened event's tree", () => {
+  const events = Array.from({ length: 200 }, (_, n) => event(`${n}`))
+  expect(draw(flowOf(events, -1).roots)).toMatch(/^199 0 1 /)
+})
+
 it('shows or counts each event once, whatever cycles the causes form', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(40), { minLength: 1, maxLength: 40, size: 'max' }), (causes) => {

@@ -134,6 +134,14 @@ it('does not know the state of a message that was purged, or deleted after a fai
   expect(states()).toEqual(['unknown', 'unknown'])
 })
 
+it('does not know the state of the open events of a consumer that a deployment has removed', () => {
+  const { lane, begin, commit, states } = setUp()
+  begin('a', 'b')
+  commit('a')
+  lane.onRemoved()
+  expect(states()).toEqual(['handled', 'unknown'])
+})
+
 it('ignores a look at the queues that a delivery has overtaken', async () => {
   const { begin, move, states } = setUp()
   const looking = move([], ['a', 'b'])
