@@ -1,7 +1,4 @@
 import { Command } from 'commander'
-import { PARTITION_KEY_MAX_BYTES } from '../../../lib/limits.js'
-import { PARTITION_PREFIX } from '../../../lib/store/layout.js'
-import { aggregateKey } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { type AggregateName, aggregateArgument } from '../arguments.js'
 import { runChange } from '../frame.js'
@@ -50,11 +47,12 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
   )
   for (const option of overrides) option.hideHelp()
   return command.action(async (aggregates: readonly AggregateName[], options: EraseOptions) => {
+    // Imported lazily, because loading the SDK's clients would slow down every other command.
+    const { findOverlongName } = await import('./similar-names.js')
     const problem =
       findOverlongName(aggregates) ??
       usageError(options, overrides.find((one) => one.attributeName() in options)?.long)
     if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
-    // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
     const { erase } = await import('./erase.js')
     const { createPrinter } = await import('./report.js')
@@ -67,16 +65,6 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
       }),
     )
   })
-}
-
-/** Such a name is usually a quoted list, and the search for similar names would run out of memory on it. */
-function findOverlongName(aggregates: readonly AggregateName[]): string | undefined {
-  const index = aggregates.findIndex(
-    (name) => Buffer.byteLength(PARTITION_PREFIX + aggregateKey(name)) > PARTITION_KEY_MAX_BYTES,
-  )
-  return index < 0
-    ? undefined
-    : `name ${index + 1} is too long for a key of ${PARTITION_KEY_MAX_BYTES} bytes. If it is a list, pass each name as its own argument`
 }
 
 function usageError({ stack, local, archiveSince }: EraseOptions, override?: string): string | undefined {

@@ -1,5 +1,8 @@
 // Finds the aggregate that a name without events may mean. The command never erases such an aggregate.
 
+import { PARTITION_KEY_MAX_BYTES } from '../../../lib/limits.js'
+import { PARTITION_PREFIX } from '../../../lib/store/layout.js'
+import { aggregateKey } from '../../../lib/store/row.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { type AggregateName, aggregateArgument } from '../arguments.js'
 import { isUuid, tidy, uuidArgument } from '../input-text.js'
@@ -19,6 +22,16 @@ const MAX_CAMEL_CASE_LENGTH = 64
 export interface SeenNames {
   /** Aggregates that have events in a place, and may have a similar name. */
   readonly otherNames: readonly AggregateName[]
+}
+
+/** Such a name is usually a quoted list, and the search for similar names would run out of memory on it. */
+export function findOverlongName(aggregates: readonly AggregateName[]): string | undefined {
+  const index = aggregates.findIndex(
+    (name) => Buffer.byteLength(PARTITION_PREFIX + aggregateKey(name)) > PARTITION_KEY_MAX_BYTES,
+  )
+  return index < 0
+    ? undefined
+    : `name ${index + 1} is too long for a key of ${PARTITION_KEY_MAX_BYTES} bytes. If it is a list, pass each name as its own argument`
 }
 
 /** Looks among the names that the places have seen, and in the table. @throws the SDK's error */
