@@ -74,7 +74,7 @@ function validateWarmThroughput(path: string, units: unknown): string[] {
 
 function validateKeys(path: string, index: GlobalSecondaryIndexPropsV2): string[] {
   const { partitionKey, partitionKeys, sortKey, sortKeys } = index
-  const isKey = (key?: Attribute): boolean => typeof key?.name === 'string' && typeof key.type === 'string'
+  const isKey = (key?: Attribute): boolean => typeof key?.name === 'string' && /^[SNB]$/.test(key.type)
   const areKeys = (keys: Attribute[] = []): boolean => Array.isArray(keys) && keys.every(isKey)
   const check = (name: string, isValid: boolean, expected: string): string[] =>
     isValid

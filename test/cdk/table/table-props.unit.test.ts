@@ -77,6 +77,7 @@ describe('`tableProps`', () => {
       /Indexes\[0\].warmThroughput.readUnitsPerSecond` .*least 12000/,
     ],
     ['a key that is only a name', withIndex({ partitionKey: 'c' }), /Indexes\[0\].partitionKey` to be/],
+    ['an unknown type', withIndex({ sortKey: { name: 'c', type: 'STRING' } }), /Indexes\[0\].sortKey` to be/],
     ['no partition key', withIndex({ partitionKey: undefined }), /Indexes\[0\].partitionKey` to be/],
     ['a key without a type', withIndex({ sortKeys: [{ name: 'c' }] }), /Indexes\[0\].sortKeys` to be/],
     ['text as a flag', { deletionProtection: 'false' }, /deletionProtection` to be `true` or `false`/],
