@@ -161,6 +161,7 @@ export abstract class OutboxMetrics extends Construct {
 
   /**
    * Events that are scheduled for later. An overdue one counts here until the sweeper first tries it.
+   * A count of over 1,000 can be 15 minutes old.
    * @default - the maximum, over 5 minutes
    */
   metricScheduled(props?: MetricOptions): Metric {
