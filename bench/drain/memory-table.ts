@@ -59,10 +59,6 @@ export function memoryTable(): (operation: string, body: Buffer) => StubResponse
   return (operation, body) => {
     const request = JSON.parse(body.toString('utf8')) as Request
     switch (operation) {
-      case 'CreateTable':
-        return jsonResponse('{"TableDescription":{}}')
-      case 'DeleteTable':
-        return jsonResponse('{}')
       case 'BatchWriteItem':
         for (const { PutRequest } of request.RequestItems?.[TABLE_NAME] ?? [])
           replace(idOf(PutRequest.Item), PutRequest.Item)

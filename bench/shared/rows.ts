@@ -12,7 +12,6 @@ import { chunk } from '../../lib/util/collections.js'
 import { streamRecord } from '../../test/support/delivery/rows.js'
 import { tableInput } from '../../test/support/table-input.js'
 import { clientConfig, SOURCE, TABLE_NAME } from './environment.js'
-import { FAILING } from './stubs.js'
 
 const definition = defineEvent('Measured', {
   version: 1,
@@ -147,29 +146,16 @@ const EVENTS_PER_AGGREGATE = 20
 interface FillOptions {
   readonly state: RowState
   readonly rows: number
-  /** How many of the rows have an event that EventBridge always fails. They are spread evenly. @default 0 */
-  readonly failing?: number
 }
 
 /** Builds rows with the real write path, puts them into the table in the given state, and returns them. */
-export async function fillTable(
-  endpoint: string,
-  { state, rows, failing = 0 }: FillOptions,
-): Promise<readonly Row[]> {
+export async function fillTable(endpoint: string, { state, rows }: FillOptions): Promise<readonly Row[]> {
   const client = new DynamoDBClient(clientConfig(endpoint))
   const documents = storeDocumentClient(client)
   const numbers = Array.from({ length: rows }, (_, index) => index)
-  const isFailing = (index: number): boolean =>
-    Math.floor((index * failing) / rows) !== Math.floor(((index + 1) * failing) / rows)
   const written: Row[] = []
   for (const some of chunk(numbers, MAX_WRITES)) {
-    const events = some.map((index) =>
-      sampleEvent(
-        index,
-        `${Math.floor(index / EVENTS_PER_AGGREGATE)}`,
-        isFailing(index) ? FAILING : undefined,
-      ),
-    )
+    const events = some.map((index) => sampleEvent(index, `${Math.floor(index / EVENTS_PER_AGGREGATE)}`))
     const items = (await newRows(events, documents)).map(ROW_STATES[state])
     written.push(...items)
     const requests = items.map((Item) => ({ PutRequest: { Item } }))
