@@ -20,19 +20,21 @@ const clock = new LambdaClock(Number(process.env['AWS_LAMBDA_FUNCTION_MEMORY_SIZ
 Object.assign(systemClock, { now: clock.now, sleep: clock.sleep })
 
 interface HttpHandler {
-  handle(
-    request: { readonly method: string; readonly headers: Readonly<Record<string, string>> },
-    options: unknown,
-  ): Promise<{ readonly response: { body: Readable } }>
+  handle(request: {
+    readonly method: string
+    readonly headers: Readonly<Record<string, string>>
+  }): Promise<{ readonly response: { body: Readable } }>
 }
 
-// All of the SDK's clients send their requests through this one class.
-const http = Object.getPrototypeOf(new DynamoDBClient().config.requestHandler) as HttpHandler
-const { handle } = http
-http.handle = function (request, options) {
+// All of the SDK's clients send their requests through this one class. Their timeouts run on the real clock, where a
+// stub on a busy machine can exceed them. So an instance without timeouts makes every call.
+const { requestHandler } = new DynamoDBClient({ requestHandler: { socketTimeout: 0 } }).config
+const http = Object.getPrototypeOf(requestHandler) as HttpHandler
+const send = http.handle.bind(requestHandler)
+http.handle = (request) => {
   const bytes = Number(request.headers['content-length'])
   const latency = request.method === 'PUT' ? UPLOAD_TIME + bytes / UPLOAD_BYTES_PER_MILLISECOND : CALL_TIME
-  const call = handle.call(this, request, options).then(async ({ response }) => {
+  const call = send(request).then(async ({ response }) => {
     // Receive the whole body now. Otherwise the clock could jump ahead while the SDK waits for the rest.
     response.body = Readable.from(await response.body.toArray())
     return { response }

@@ -29,10 +29,10 @@ export class FunctionProcess {
     this.#child = child
     this.#profile = profile
     child.stdout?.resume()
-    // The last chunk is kept for the error message if the process exits.
+    // The end of the output is kept for the error message if the process exits.
     let lastError = ''
     child.stderr?.on('data', (bytes: Buffer) => {
-      lastError = bytes.toString('utf8')
+      lastError = (lastError + bytes.toString('utf8')).slice(-2_000)
     })
     this.#exited = once(child, 'exit').then(([code]) => {
       throw new Error(`The measured process exited with code ${code}: ${lastError}`)
