@@ -62,8 +62,6 @@ export interface OutboxState {
   readonly sweeper: WorkerState
   /** The name of its bus. */
   readonly bus: string
-  /** The relay's and the sweeper's EventBridge calls that failed as a whole. */
-  readonly refused: number
   readonly deadLetters: {
     /** The number of notices in the queue. Null until the queue has been read. */
     readonly notices: number | null
@@ -106,6 +104,8 @@ export interface WorkerState {
   readonly failed: number
   /** Events that it sent and the bus accepted. */
   readonly sent: number
+  /** Its EventBridge calls that failed as a whole. */
+  readonly refused: number
   /** When it was last invoked. Null if it has not run yet. */
   readonly lastAt: number | null
 }

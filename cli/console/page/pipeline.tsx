@@ -14,7 +14,7 @@ interface PipelineProps {
 
 /** Shows an outbox in one row: the stages from the table to the relay, then the sweeper and the dead letters. */
 export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): JSX.Element {
-  const { name, title, table, relay, sweeper, bus, refused, deadLetters } = outbox
+  const { name, title, table, relay, sweeper, bus, deadLetters } = outbox
   const since = (at: number): string => ageText(Math.max(0, Math.round((now - at) / 1_000)))
   return (
     <section class="outbox" aria-labelledby={`outbox-${name}`}>
@@ -59,9 +59,7 @@ export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): J
         </Stage>
         <Stage title="Relay" count={relay.sent} unit="sent" mood={relay.running > 0 ? 'busy' : undefined}>
           <p class="note">{relay.failed} killed or failed</p>
-          <p class="note" title="Calls of the relay and the sweeper to EventBridge">
-            {plural(refused, 'call')} refused
-          </p>
+          <p class="note">{plural(relay.refused, 'call')} refused</p>
         </Stage>
         <Stage
           title="Sweeper"
@@ -70,6 +68,7 @@ export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): J
           mood={sweeper.running > 0 ? 'busy' : undefined}
         >
           <p class="note">{table.retrying} to retry</p>
+          {sweeper.refused > 0 && <p class="note">{plural(sweeper.refused, 'call')} refused</p>}
           {table.tooOld > 0 && <p class="note">{table.tooOld} too old for the relay</p>}
           <p class="note">
             {sweeper.lastAt === null ? 'has not run yet' : `ran ${since(sweeper.lastAt)} ago`}

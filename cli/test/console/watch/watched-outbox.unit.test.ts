@@ -61,6 +61,14 @@ it('counts accepted entries as sent, and failed calls as refused', () => {
   one.onCall(call('PutEvents', ['failed'], 'ConnectionReset'))
   // In an outage, the relay makes this call before it sends anything.
   one.onCall(call('DescribeEventBus', [], 'ServiceUnavailable'))
-  const { relay, refused } = one.state()
-  expect([relay.sent, refused]).toEqual([1, 2])
+  const { relay } = one.state()
+  expect([relay.sent, relay.refused]).toEqual([1, 2])
+})
+
+it("does not blame the relay for the sweeper's refused calls", () => {
+  const one = outboxOf('One')
+  const refused = call('DescribeEventBus', [], 'ServiceUnavailable')
+  const sourceArn = 'arn:aws:lambda:us-east-1:000000000000:function:One-Sweeper'
+  one.onCall({ ...refused, caller: { ...refused.caller, sourceArn } })
+  expect(one.state()).toMatchObject({ relay: { refused: 0 }, sweeper: { refused: 1 } })
 })
