@@ -1,11 +1,8 @@
 import { fenceTime } from '../../lib/store/row.js'
-import type { Clock } from '../../lib/util/clock.js'
 import { parseJson } from '../../lib/util/json.js'
-import { dropOldest } from '../../local/cloud/recording/bounded-log.js'
-import { browseQueue } from '../commands/shared/aws/browse-queue.js'
+import type { LocalCloud } from '../../local/cloud/index.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
-import type { OutboxResources } from '../commands/shared/aws/find-outbox.js'
-import { type DeathName, deathInMessage, deathText } from '../commands/shared/rows/notices.js'
+import { deathInMessage, deathText } from '../commands/shared/rows/notices.js'
 import { readItem } from '../commands/shared/rows/read-rows.js'
 import type { SelectedRow } from '../commands/shared/rows/row-summary.js'
 import { type ShownEvent, shownEvent } from '../commands/show/show.js'
@@ -16,9 +13,6 @@ import { readLinks } from './watch/event-ids.js'
 import { eventLine, type Journey } from './watch/journeys.js'
 import type { WatchedOutbox } from './watch/watched-outbox.js'
 
-/** Notices are cached, because each search of the queue raises its messages' receive counts. */
-const MAX_NOTICES = 50
-
 interface FoundEvent {
   readonly row: SelectedRow
   readonly watched: WatchedOutbox
@@ -27,14 +21,13 @@ interface FoundEvent {
 interface EventReaderOptions {
   readonly clients: AwsClients
   readonly watch: ConsoleWatch
-  readonly clock: Clock
+  readonly peekQueues: LocalCloud['peekQueues']
   readonly isRepairable: (eventId: string) => boolean
 }
 
 /** Reads an event's row and notice when the user opens it. */
 export class EventReader {
   readonly #options: EventReaderOptions
-  readonly #notices = new Map<string, Promise<string | null>>()
 
   constructor(options: EventReaderOptions) {
     this.#options = options
@@ -77,19 +70,16 @@ export class EventReader {
     }
   }
 
-  async #notice({ row, watched }: FoundEvent): Promise<string | null> {
-    const { clients, clock } = this.#options
-    const { key, diedAt } = row
-    if (diedAt === undefined) return null
-    const known = this.#notices.get(diedAt)
-    if (known !== undefined) return known
-    const reading = readNotice(clients, watched.outbox, { key, diedAt }, clock)
-    this.#notices.set(diedAt, reading)
-    dropOldest(this.#notices, MAX_NOTICES)
-    // A notice may still be on its way, so look again next time.
-    const notice = await reading.catch(() => null)
-    if (notice === null) this.#notices.delete(diedAt)
-    return notice
+  /** Only peeks, because the page asks after each change, and a receive would hide messages from other readers. */
+  async #notice({ row: { key, diedAt }, watched: { outbox } }: FoundEvent): Promise<string | null> {
+    if (diedAt === undefined || outbox.deadLetterQueueUrl === undefined) return null
+    const [messages = []] = await this.#options.peekQueues([outbox.deadLetterQueueUrl])
+    const wanted = deathText({ key, diedAt })
+    const notice = messages.find(({ body }) => {
+      const death = deathInMessage(body, outbox)
+      return death !== undefined && deathText(death) === wanted
+    })
+    return notice?.body ?? null
   }
 }
 
@@ -122,35 +112,4 @@ function members(
 function pretty(detail: string | null): string | null {
   const value = parseJson(detail ?? undefined)
   return value === undefined ? detail : JSON.stringify(value, undefined, 2)
-}
-
-const MAX_MESSAGES = 500
-
-/**
- * Reads a notice and leaves it in the dead-letter queue. Null if it is missing or too far back in the queue.
- *
- * @throws the SDK's error
- */
-async function readNotice(
-  clients: AwsClients,
-  outbox: OutboxResources,
-  death: DeathName,
-  clock: Clock,
-): Promise<string | null> {
-  const { deadLetterQueueUrl: url } = outbox
-  if (url === undefined) return null
-  const wanted = deathText(death)
-  let found: string | undefined
-  await browseQueue(clients, {
-    url,
-    maxMessages: MAX_MESSAGES,
-    clock,
-    visit: ({ Body }) => {
-      const fields = deathInMessage(Body, outbox)
-      if (fields !== undefined && deathText(fields) === wanted) found = Body
-      return 'putBack'
-    },
-    isDone: () => found !== undefined,
-  })
-  return found ?? null
 }

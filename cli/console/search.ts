@@ -39,6 +39,9 @@ export async function search(
     const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
     histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
   }
+  // Spaces around the text usually come from pasting. But they can be part of an ID, so the exact text goes first.
+  if (text !== text.trim() && histories.every((history) => history.events.length === 0))
+    return search(clients, { journeys, outboxes }, text.trim(), now)
   return { eventId: event?.eventId ?? null, histories }
 }
 

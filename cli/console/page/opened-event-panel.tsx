@@ -103,7 +103,7 @@ function Opened({
       )}
       <h3>Flow</h3>
       {correlationId === null && (
-        <p class="note">This event carries no IDs, so the console cannot tell its cause.</p>
+        <p class="note">This event has no readable IDs, so the console cannot tell its cause.</p>
       )}
       <FlowTree flow={flow} openedId={eventId} open={open} />
       <h3>Journey</h3>

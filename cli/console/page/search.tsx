@@ -70,6 +70,8 @@ export function Search({ lines, open }: SearchProps): JSX.Element {
 async function fetchAnswer(text: string): Promise<SearchAnswer | string> {
   try {
     const response = await fetch(`/search?${new URLSearchParams({ text })}`)
+    // Node refuses an overlong URL by itself, without a body.
+    if (response.status === 431) return 'This text is too long. Search for one aggregate or one ID.'
     const answer = await response.json()
     return response.ok ? answer : answer.message
   } catch {

@@ -2,7 +2,6 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it } from 'vitest'
-import { systemClock } from '../../../lib/util/clock.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { SelectedRow } from '../../commands/shared/rows/row-summary.js'
 import { EventReader } from '../../console/event-reader.js'
@@ -33,7 +32,7 @@ it.each([
   const reader = new EventReader({
     clients: { documents, region: async () => 'us-east-1' } as unknown as AwsClients,
     watch: watch as unknown as ConsoleWatch,
-    clock: systemClock,
+    peekQueues: async () => [],
     isRepairable: () => false,
   })
   const { row: members = [] } = (await reader.open('event')) ?? {}

@@ -7,7 +7,7 @@ import type { OutboxResources } from '../aws/find-outbox.js'
 import type { SelectedRow } from './row-summary.js'
 
 /** Identifies a notice. The row's key is not enough, because a row can die twice. */
-export interface DeathName {
+interface DeathName {
   readonly key: RowKey
   readonly diedAt: string
 }

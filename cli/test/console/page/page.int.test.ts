@@ -109,6 +109,18 @@ it('finds what happened to an order, and says when the text names no aggregate',
   await button('Close').click()
 })
 
+it('finds an aggregate that was pasted with spaces around it', async () => {
+  await search(` ${await newest().locator('.aggregate').innerText()} `)
+  await history().getByText('Searching').waitFor({ state: 'detached' })
+  expect(await history().innerText()).toContain('OrderPlaced')
+})
+
+it('says that a search is too long, and does not blame the local cloud', async () => {
+  await search('x'.repeat(20_000))
+  await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 431')])
+  await expect.poll(() => history().innerText()).toContain('too long')
+})
+
 it('shows the waiting events and their age during an outage, and their delivery after it', async () => {
   await button('Cut EventBridge').click()
   await outcome('EventBridge is cut off')
@@ -137,9 +149,19 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
   await stage('Dead letters')
     .filter({ hasText: /1 dead\s*1 in the queue/ })
     .waitFor()
+  const ownCalls: string[] = []
+  const unlisten = cloud.listen({
+    onCall: ({ caller, operation }) => {
+      if (caller.kind === 'user') ownCalls.push(operation)
+    },
+  })
   await stage('Dead letters').getByRole('listitem').getByRole('button').click()
   const notice = page.getByLabel('Notice in the dead-letter queue')
   await notice.waitFor()
+  unlisten()
+  // A receive would hide the notice from other readers.
+  expect(ownCalls).not.toContain('ReceiveMessage')
+  expect(await page.locator('.opened-event').innerText()).toContain('no readable IDs')
   expect(JSON.parse(await notice.inputValue())).toMatchObject({
     notice: 'outbox-dead-letter',
     errorCode: 'InvalidRow',
