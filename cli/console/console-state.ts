@@ -137,13 +137,13 @@ export interface LaneError {
   readonly text: string
   readonly count: number
   /** The first events with this error that the console remembers. */
-  readonly events: readonly Pick<EventLine, 'eventId' | 'aggregate'>[]
+  readonly events: readonly Pick<EventLine, 'eventId' | 'type' | 'aggregate'>[]
 }
 
 /** What one consumer has done with one event. */
 export interface HandlingLine {
   readonly consumer: string
-  readonly state: 'handled' | 'skipped' | 'waiting' | 'failing' | 'gaveUp' | 'unknown'
+  readonly state: 'handled' | 'lostWrite' | 'skipped' | 'waiting' | 'failing' | 'gaveUp' | 'unknown'
   /** The error, or an explanation of the state. */
   readonly note: string | null
 }

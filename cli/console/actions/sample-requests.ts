@@ -4,6 +4,7 @@ import { isPlainObject } from '../../../lib/util/json.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import { ActionRefused } from '../console-state.js'
+import { cutShort } from '../cut-short.js'
 import { readErrorLine } from '../watch/log-lines.js'
 
 /**
@@ -143,7 +144,7 @@ export class RequestSender {
     if (response.ok) return `responded with ${response.status}`
     const reason = logged === undefined ? '' : `. The function logged: ${logged}`
     throw new ActionRefused(
-      `${request.name}: responded with ${response.status}, ${answer.slice(0, MAX_SHOWN)}${reason}`,
+      `${request.name}: responded with ${response.status}, ${cutShort(answer, MAX_SHOWN)}${reason}`,
     )
   }
 
@@ -154,7 +155,7 @@ export class RequestSender {
   }: SampleInvocation & { readonly functionName: string }): Promise<string> {
     const result = await this.#cloud.invoke(functionName, payload)
     if (result.kind === 'success') return 'done'
-    throw new ActionRefused(`${name}: ${result.errorType}, ${result.errorMessage.slice(0, MAX_SHOWN)}`)
+    throw new ActionRefused(`${name}: ${result.errorType}, ${cutShort(result.errorMessage, MAX_SHOWN)}`)
   }
 }
 

@@ -3,6 +3,7 @@ import type { EventLine, HandlingLine } from '../console-state.js'
 
 const STATE_TEXT: Readonly<Record<HandlingLine['state'], string>> = {
   handled: 'handled',
+  lostWrite: 'lost a write',
   skipped: 'skipped',
   waiting: 'waits',
   failing: 'fails',
@@ -37,7 +38,7 @@ export function StatusLabel({
 }
 
 export function isInTrouble({ state }: HandlingLine): boolean {
-  return state === 'failing' || state === 'gaveUp'
+  return state === 'failing' || state === 'gaveUp' || state === 'lostWrite'
 }
 
 /** Keeps both ends of each UUID, because time-ordered ones begin alike. Put the whole text into a tooltip. */

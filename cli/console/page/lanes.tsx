@@ -93,10 +93,12 @@ function ErrorGroup({
 }): JSX.Element {
   return (
     <p class="affected">
-      <span class="problem">{text}</span>
-      {events.map(({ eventId, aggregate }) => (
+      <span class="problem" title={text}>
+        {text}
+      </span>
+      {events.map(({ eventId, type, aggregate }) => (
         <button key={eventId} type="button" class="link" title={aggregate} onClick={() => open(eventId)}>
-          {shortenUuids(aggregate)}
+          {type} {shortenUuids(aggregate)}
         </button>
       ))}
       {events.length > 0 && count > events.length && `and ${count - events.length} more`}

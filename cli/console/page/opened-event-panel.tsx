@@ -33,15 +33,15 @@ export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEven
     if (loadedId !== undefined) heading.current?.closest('section')?.scrollIntoView({ block: 'nearest' })
   }, [loadedId])
   // A request is never aborted, because a busy app sends news faster than the answers come.
-  const requests = useRef({ sent: 0, shown: 0 }).current
+  // The next one waits for it, and is dropped if newer news comes meanwhile.
+  const lastRequest = useRef(Promise.resolve())
   useEffect(() => {
-    requests.sent += 1
-    const number = requests.sent
-    fetch(`/event?${new URLSearchParams({ id: eventId })}`)
-      .then(async (response) => {
+    let isOutdated = false
+    lastRequest.current = lastRequest.current
+      .then(async () => {
+        if (isOutdated) return
+        const response = await fetch(`/event?${new URLSearchParams({ id: eventId })}`)
         const answer = await response.json()
-        if (number < requests.shown) return
-        requests.shown = number
         setProblem(response.ok ? undefined : answer.message)
         // After a passing error, the event stays on the page.
         const keeps = (shown?: OpenedEvent): boolean =>
@@ -49,6 +49,9 @@ export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEven
         setEvent((shown) => (response.ok ? answer : keeps(shown) ? shown : undefined))
       })
       .catch(() => undefined)
+    return () => {
+      isOutdated = true
+    }
   }, [eventId, news, reads])
   const runAndRead: Act = async (action, input) => {
     await run(action, input)

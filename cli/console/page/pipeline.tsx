@@ -42,7 +42,7 @@ export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): J
         >
           <p class="note">
             {table.oldestPendingAt === null
-              ? 'nothing is waiting'
+              ? 'nothing waits to be sent'
               : `the oldest has waited ${since(table.oldestPendingAt)}`}
           </p>
           <p class="note">

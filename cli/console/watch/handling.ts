@@ -13,6 +13,7 @@ export class Handling {
   #note: string | null = 'The bus matched it, but the console has not seen it arrive'
   #error: string | null = null
   #hasArrived = false
+  #hasLostWrite = false
   /** The inbox has the event. No later delivery can change that. */
   #isRecorded = false
 
@@ -30,6 +31,8 @@ export class Handling {
   }
 
   describe(): Omit<HandlingLine, 'consumer'> {
+    if (this.#isRecorded && this.#hasLostWrite)
+      return { state: 'lostWrite', note: 'An await is missing: the handler used tx after it had returned' }
     return { state: this.#state, note: this.#note }
   }
 
@@ -40,6 +43,17 @@ export class Handling {
     this.#hasArrived = true
     this.version += 1
     if (!staysAsItIs) this.#set('waiting', null)
+  }
+
+  /** If no try has committed, this one can still make every write. */
+  beginTry(): void {
+    if (!this.#isRecorded) this.#hasLostWrite = false
+    this.arrive()
+  }
+
+  /** The consumer can log this before or after its commit. */
+  loseWrite(): void {
+    this.#hasLostWrite = true
   }
 
   hold(): void {

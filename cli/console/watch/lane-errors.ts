@@ -15,8 +15,9 @@ export function groupErrors(handlings: ReadonlyMap<string, Handling>, journeys: 
     groups.set(text, group)
     group.count += 1
     const { row, outbox = '' } = journeys.find(eventId) ?? {}
-    if (row !== undefined && group.events.length < MAX_EVENTS)
-      group.events.push({ eventId, aggregate: eventLine(row, outbox).aggregate })
+    if (row === undefined || group.events.length >= MAX_EVENTS) continue
+    const { type, aggregate } = eventLine(row, outbox)
+    group.events.push({ eventId, type, aggregate })
   }
   return [...groups.values()].sort((a, b) => b.count - a.count).slice(0, MAX_ERRORS)
 }

@@ -9,6 +9,7 @@ import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
 import { readRows } from '../../commands/shared/rows/read-rows.js'
 import { type SelectedRow, selectedRow } from '../../commands/shared/rows/row-summary.js'
 import type { RowCounts } from '../console-state.js'
+import { cutShort } from '../cut-short.js'
 import { readLinks } from './event-ids.js'
 import { type Journeys, rowSteps } from './journeys.js'
 
@@ -107,7 +108,7 @@ export class WatchedRows {
 }
 
 function short(text: string | undefined): string | undefined {
-  return text?.slice(0, MAX_TEXT)
+  return text && cutShort(text, MAX_TEXT)
 }
 
 /** Tracks each waiting or dead row. That takes about 500 bytes per row, less than the row itself uses on this machine. */

@@ -65,14 +65,16 @@ it('fills in a new UUID for each request, or the previous one for {last-uuid}', 
   expect(third?.['id']).not.toBe(first?.['id'])
 })
 
-it('reports the error of a function that rejects a request', async () => {
-  const invoke = async () =>
-    ({ kind: 'function-error', errorType: 'OutboxError', errorMessage: 'No table' }) as const
+it.each([
+  ['short', 'No table', /^Write a note: OutboxError, No table$/],
+  ['long', 'x'.repeat(10_000), /x …$/],
+])('reports the %s error of a function that rejects a request', async (_, errorMessage, expected) => {
+  const invoke = async () => ({ kind: 'function-error', errorType: 'OutboxError', errorMessage }) as const
   const sent = new RequestSender({ invoke, listen: vi.fn(), resources: () => [] }, []).send({
     ...write,
     functionName: 'Notes-Writer',
   })
-  await expect(sent).rejects.toThrow('Write a note: OutboxError, No table')
+  await expect(sent).rejects.toThrow(expected)
 })
 
 it('builds a request from the form, and explains invalid input', () => {

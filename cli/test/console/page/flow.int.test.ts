@@ -6,7 +6,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import { SQSClient, StartMessageMoveTaskCommand } from '@aws-sdk/client-sqs'
 import axe from 'axe-core'
-import type { Locator, Page } from 'playwright-core'
+import type { Locator, Page, Route } from 'playwright-core'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -76,7 +76,7 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
     )
     await expect
       .poll(() => redCard().allInnerTexts(), PATIENCE)
-      .toEqual([expect.stringMatching(/^Mail\s+1 event failing.*Order\/1$/s)])
+      .toEqual([expect.stringMatching(/^Mail\s+1 event failing.*OrderApproved Order\/1$/s)])
     await redCard().getByText(MAIL_ERROR, { exact: true }).waitFor()
     const row = page.getByRole('row').filter({ hasText: 'OrderApproved' })
     expect(await row.locator('.consumer.failing').innerText()).toBe('Mail fails')
@@ -108,6 +108,18 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
         `    Mail fails ${MAIL_ERROR}`,
         expect.stringMatching(/^PaymentOverdue Deadline\/1 by hand scheduled for .*\d:\d\d/),
       ])
+  })
+
+  it('has one request for the opened event in flight, and then catches up', async () => {
+    const held: Route[] = []
+    await page.route('**/event?*', (route) => void held.push(route))
+    for (const name of ['OrderApproved', 'CreditReserved', 'PaymentOverdue'])
+      await page.getByRole('row').getByRole('button', { name }).click()
+    const inFlight = held.length
+    // This also lets the held requests through.
+    await page.unrouteAll()
+    expect(inFlight).toBe(1)
+    await page.getByRole('region', { name: 'PaymentOverdue' }).waitFor()
   })
 
   it('shows an early event as held, and as handled once its gap is filled', async () => {

@@ -77,7 +77,7 @@ it('shows how an order goes from the table to its consumers', async () => {
   await newest()
     .filter({ hasText: /OrderPlaced.*published.*audit handled/ })
     .waitFor()
-  await stage('Table').getByText('nothing is waiting').waitFor()
+  await stage('Table').getByText('nothing waits to be sent').waitFor()
 
   await newest().getByRole('button').click()
   const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li')
@@ -137,7 +137,7 @@ it('shows the waiting events and their age during an outage, and their delivery 
 
   await button('Restore EventBridge').click()
   await advance('15 min')
-  await stage('Table').getByText('nothing is waiting').waitFor()
+  await stage('Table').getByText('nothing waits to be sent').waitFor()
   await newest()
     .filter({ hasText: /published.*audit handled/ })
     .waitFor()

@@ -70,6 +70,16 @@ function setUp(changes: Partial<Lane> = {}) {
           errorCode: 'NoSuchGuest',
         }),
       }),
+    logLostWrite: (eventId: string) =>
+      lane.onLogLine({
+        functionName: 'Mailer',
+        line: JSON.stringify({
+          outcome: 'failed',
+          eventId,
+          errorCode: 'NO_TRANSACTION',
+          message: 'An event has lost a write. If …',
+        }),
+      }),
     remove: (ReceiptHandle: string) =>
       call('DeleteMessageBatch', { QueueUrl: 'queue', Entries: [{ ReceiptHandle }] }),
     commit: (id: string, errorCode?: string) => {
@@ -80,7 +90,7 @@ function setUp(changes: Partial<Lane> = {}) {
       Object.assign(queues, { queued, dead })
       return lane.refresh()
     },
-    states: () => ['a', 'b'].map((id) => journeys.of(id).handlings.get('Mail')?.state),
+    states: () => ['a', 'b'].map((id) => journeys.of(id).handlings.get('Mail')?.describe().state),
     steps: (id: string) => journeys.of(id).steps,
   }
 }
@@ -178,6 +188,25 @@ it.each([
   begin('a', 'b')
   end(BOTH_FAILED)
   expect(states()).toEqual(['failing', next])
+})
+
+it('shows a write that was lost before or after the commit, even after another delivery', () => {
+  const { begin, commit, logLostWrite, states } = setUp()
+  begin('a', 'b')
+  commit('a')
+  for (const id of ['a', 'b']) logLostWrite(id)
+  commit('b')
+  begin('a', 'b')
+  expect(states()).toEqual(['lostWrite', 'lostWrite'])
+})
+
+it('forgets the lost write of a try that did not commit', () => {
+  const { begin, commit, logLostWrite, states } = setUp()
+  begin('a', 'b')
+  for (const id of ['a', 'b']) logLostWrite(id)
+  begin('a')
+  commit('a')
+  expect(states()).toEqual(['handled', 'failing'])
 })
 
 it('counts a failing event whose journey is forgotten', () => {
