@@ -40,7 +40,7 @@ export async function runArchive(stage: HandlerStage, event: BrokenEvent): Promi
 }
 
 /** A jump of the clock would otherwise start every run that it passes. */
-async function disableSchedules(cloud: LocalCloud): Promise<void> {
+export async function disableSchedules(cloud: LocalCloud): Promise<void> {
   const scheduler = new SchedulerClient(cloud.clientConfig)
   try {
     for (const { ref: Name } of cloud.resources('AWS::Scheduler::Schedule')) {

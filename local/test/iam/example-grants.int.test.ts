@@ -1,5 +1,6 @@
 import { LambdaClient, UpdateEventSourceMappingCommand } from '@aws-sdk/client-lambda'
 import { afterEach, beforeEach, expect, it } from 'vitest'
+import { disableSchedules } from '../../../scripts/demo/archive-stage.js'
 import { AwsError, type Caller, type LocalCloud, type RecordedCall } from '../../cloud/index.js'
 import { startEnforcedCloud } from '../support/enforced-cloud.js'
 
@@ -127,4 +128,13 @@ it("the relay's mapping may send to its failure queue when it gives up on a batc
     isMessageFrom('lambda.amazonaws.com', 'Orders/Outbox/RelayFailureQueue'),
   )
   expect(errorCode).toBeUndefined()
+})
+
+it("the sweeper may write to the archive when an event's retention has ended", async () => {
+  await placeOrder()
+  await cloud.clock.advance('1m')
+  await disableSchedules(cloud)
+  cloud.clock.jump('8d')
+  await cloud.invoke('Orders/Outbox/Sweeper', {})
+  expect(cloud.calls({ operation: 'PutObject' }).map(({ errorCode }) => errorCode)).toEqual([undefined])
 })
