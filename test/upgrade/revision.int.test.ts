@@ -1,5 +1,6 @@
 // Format 8 adds `obRevision` to an item that a transaction has read and put. 0.8.0 is the last release without `tx.get`.
 import { readFileSync } from 'node:fs'
+import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import * as current from '../../lib/index.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
@@ -18,7 +19,8 @@ import {
 
 const engine = setUpFormats()
 const earlier = await releaseCode('0.8.0')
-const { item: recorded } = JSON.parse(readFileSync(new URL('formats/8.json', import.meta.url), 'utf8'))
+// An item at the top of a recording counts as the outbox's own, also in the tests of earlier releases.
+const { item: recorded } = JSON.parse(readFileSync(new URL('formats/8.json', import.meta.url), 'utf8')).user
 
 const Key = { pk: 'TOTAL', sk: 'TOTAL' }
 const ADD_ONE = { Key, UpdateExpression: 'ADD n :one', ExpressionAttributeValues: { ':one': 1 } }
@@ -49,6 +51,12 @@ it('the recorded item is read without its revision, and its next put gives it a 
     n: 2,
     obRevision: expect.not.stringContaining(recorded.obRevision),
   })
+})
+
+it("a Scan without the outbox's items still returns the recorded item", async () => {
+  const { client, tableName: TableName } = await tableWith(engine, [recorded])
+  const { Items } = await client.send(new ScanCommand(current.withoutOutboxItems({ TableName })))
+  expect(Items).toEqual([recorded])
 })
 
 describe.each<[string, (tx: current.Transaction) => void]>([
