@@ -138,7 +138,8 @@ export class EngineBackedTable implements Table {
         const query = `${shard} ${before === undefined} ${input.Select}`
         const runQuery = (): Promise<object> => this.#table.client.send(new QueryCommand(input))
         const mayBeOld = input.ExclusiveStartKey === undefined
-        const effect = (): Promise<object> => (mayBeOld ? this.#withLag(query, runQuery) : runQuery())
+        const effect = async (): Promise<object> =>
+          mayBeOld ? dueBefore(await this.#withLag(query, runQuery), before) : runQuery()
         return gate.suspend({ name: 'Query', effect, failure })
       },
       ScanCommand: (input: ScanCommandInput) =>
@@ -236,6 +237,12 @@ export class EngineBackedTable implements Table {
     this.#committed(TransactItems.flatMap(({ Put }) => Put?.Item ?? []).filter(isRow))
     return {}
   }
+}
+
+/** An old page can come from a sweeper with a shorter grace period. Even a lagging index keeps to the query's own bound. */
+function dueBefore(page: { readonly Items?: readonly Item[] }, before: string | undefined): object {
+  if (before === undefined) return page
+  return { ...page, Items: page.Items?.filter((item) => String(item['obDue']) <= before) }
 }
 
 /** Finds the row's key among a statement's parameters. It comes after the values that are set. */
