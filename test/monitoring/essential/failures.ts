@@ -59,7 +59,8 @@ export const DECIDING_FAILURES: readonly Failure[] = [
     pages: LATE,
     says: {
       doctor: /A scheduled event is \d min.* overdue\. .*sweeps did not finish/,
-      status: /\npending +0\n.*\nscheduled +\d+, the first is \d min.* overdue/,
+      // A sweep may be running, and the one event that it has claimed counts as pending.
+      status: /\npending +(0|1, .*)\n.*\nscheduled +\d+, the first is \d min.* overdue/,
     },
   },
   {
