@@ -3,6 +3,7 @@ import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it, vi } from 'vitest'
 import { HOUR, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 import { expectOrder, expectSettled } from './expectations.js'
+import { startIndexedEngine } from './indexed-engine.js'
 import { advanceTo, BUSY, CALM, type OutageSetup, type Rate, setUpOutage } from './set-up.js'
 
 // Three hours at 20 events a second are 216,000 events. So by default these tests write at the full rate only at the
@@ -39,7 +40,8 @@ const SHORTER_THAN_RECORD_AGE: readonly (Outage & { readonly lasting: string; re
 ]
 
 async function setUp(shortProps: TransactionalOutboxProps, { shards }: Outage): Promise<OutageSetup> {
-  if (IS_LONG) return setUpOutage({ local: { streams: IN_COMMIT_ORDER } })
+  if (IS_LONG)
+    return setUpOutage({ local: { streams: IN_COMMIT_ORDER, dynamodbEndpoint: await startIndexedEngine() } })
   return setUpOutage({ props: () => shortProps, local: { streams: { shards, ...IN_COMMIT_ORDER } } })
 }
 
