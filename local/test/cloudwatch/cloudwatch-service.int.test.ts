@@ -11,6 +11,7 @@ import {
 import { AwsQueryProtocol } from '@aws-sdk/core/protocols'
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../cloud/index.js'
+import { advanceToNextMinute } from '../support/next-minute.js'
 import { startCloud } from '../support/start-cloud.js'
 import { arnOf } from '../support/templates.js'
 
@@ -103,6 +104,7 @@ describe.each(PROTOCOLS)('CloudWatch over the %s protocol', (_name, makeClient) 
       Failing: alarm({ AlarmName: 'failing', AlarmActions: [{ Ref: 'Topic' }], AlarmDescription: 'Fails.' }),
     })
     const client = makeClient(cloud)
+    await advanceToNextMinute(cloud)
     await cloud.clock.advance('2m')
     const described = async () => (await client.send(new DescribeAlarmsCommand({}))).MetricAlarms?.[0]
     expect(await described()).toMatchObject({ AlarmName: 'failing', StateValue: 'OK' })

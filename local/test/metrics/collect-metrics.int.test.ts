@@ -17,6 +17,7 @@ import {
 import { describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../cloud/index.js'
 import { functionResource } from '../lambda/lambda-resources.js'
+import { advanceToNextMinute } from '../support/next-minute.js'
 import { startCloud } from '../support/start-cloud.js'
 import { QUEUES, TABLE } from '../support/templates.js'
 
@@ -292,6 +293,7 @@ describe('queue gauges', () => {
       const points = await cloud.metrics({ name: 'ApproximateNumberOfMessagesVisible' })
       return Math.floor((cloud.clock.now() - Number(points.at(-1)?.at)) / MINUTE)
     }
+    await advanceToNextMinute(cloud)
     expect(await minutesSinceLastPoint()).toBe(0)
     await cloud.clock.advance('7h')
     expect(await minutesSinceLastPoint()).toBeGreaterThanOrEqual(59)
@@ -329,7 +331,7 @@ describe('CloudWatch', () => {
     const cloud = await startCloud(QUEUES)
     const cloudwatch = new CloudWatchClient(cloud.clientConfig)
     // Start at a full minute, so that the message and the gauge fall into the same data point.
-    await cloud.clock.advance(MINUTE - (cloud.clock.now() % MINUTE))
+    await advanceToNextMinute(cloud)
     await new SQSClient(cloud.clientConfig).send(
       new SendMessageCommand({ QueueUrl: cloud.physicalId('Orders'), MessageBody: 'x' }),
     )
