@@ -297,7 +297,7 @@ describe('a handler that reads', () => {
     },
   )
 
-  it("is told if a read without `TableName` does not fit the inbox's table", async () => {
+  it("gets an error that names `TableName` if a read of the inbox's table is denied", async () => {
     const { deliver, client } = await setUp()
     const denied = Object.assign(new Error('Denied'), { name: 'AccessDeniedException' })
     const errors = await deliver((_, tx) => {
