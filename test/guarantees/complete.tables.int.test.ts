@@ -7,7 +7,7 @@ import { z } from 'zod'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { untilAllPublished } from './set-up.js'
+import { HOUR, untilAllPublished } from './set-up.js'
 
 const STRING = AttributeType.STRING
 const NUMBER = AttributeType.NUMBER
@@ -154,9 +154,8 @@ it('the relay skips a deleted row, and sends a recreated row once, when both cha
       const [row] = (await readRows(setup)).filter(({ sk }) => sk === twice.eventId)
       await documents.send(new DeleteCommand({ TableName: tableName, Key: key(twice.eventId) }))
       // The recreated row has a new fence, so the first stream record no longer matches it.
-      await documents.send(
-        new PutCommand({ TableName: tableName, Item: { ...row, obDue: '2027-01-01T00:00:00.000Z#other' } }),
-      )
+      const obDue = `${new Date(cloud.clock.now() + HOUR).toISOString()}#other`
+      await documents.send(new PutCommand({ TableName: tableName, Item: { ...row, obDue } }))
       // This adds a MODIFY record to the stream, which must not cause another send.
       await documents.send(
         new UpdateCommand({
