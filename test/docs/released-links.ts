@@ -114,4 +114,5 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/sources.md#duplicates-of-foreign-events',
     'docs/verify.md#several-sources',
   ],
+  '0.9.0': [],
 }
