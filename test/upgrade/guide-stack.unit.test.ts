@@ -19,28 +19,26 @@ const GUIDE = 'docs/guide/08-deploy.md'
 /** The stack is made of the first block that has each text. */
 const SAMPLES = ['new TransactionalOutbox(', 'outbox.grantOnCall(']
 
-function readReleasedGuide(version: string): string {
-  const folder = checkOut(version, [GUIDE])
+function readReleasedPage(version: string, page: string): string {
+  const folder = checkOut(version, [page])
   try {
-    return readFileSync(join(folder, GUIDE), 'utf8')
+    return readFileSync(join(folder, page), 'utf8')
   } finally {
     rmSync(folder, { recursive: true })
   }
 }
 
-function extractStackCode(guide: string): string {
-  const blocks = guide.match(/(?<=^```ts$).*?(?=^```$)/gms) ?? []
-  return SAMPLES.map((text) => {
-    const block = blocks.find((code) => code.includes(text))
-    if (block === undefined) throw new Error(`Expected the production stack in ${GUIDE}, with \`${text}\``)
-    return block.replace(/^import .*$/gm, '')
-  }).join('\n')
+function extractSample(guide: string, text: string): string {
+  const block = guide.match(/(?<=^```ts$).*?(?=^```$)/gms)?.find((code) => code.includes(text))
+  if (block === undefined) throw new Error(`Expected the guide to have a sample with \`${text}\``)
+  return block.replace(/^import .*$/gm, '')
 }
 
 function synthesise(guide: string, { TransactionalOutbox }: typeof today): Template {
   // The name is long, so that the names which are made from it get shortened.
   const stack = new Stack(new App(), 'Production-OrderService-Europe')
-  const outbox = runSample<today.TransactionalOutbox>(stack, `${extractStackCode(guide)}\nreturn outbox`, {
+  const code = SAMPLES.map((text) => extractSample(guide, text)).join('\n')
+  const outbox = runSample<today.TransactionalOutbox>(stack, `${code}\nreturn outbox`, {
     TransactionalOutbox,
     ordersFunction: handlerFunction(stack, 'Orders'),
     shippingFunction: handlerFunction(stack, 'Shipping'),
@@ -72,7 +70,7 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.7.0')))("the guide's production
   let before: Template
   let after: Template
   beforeAll(async () => {
-    const guide = readReleasedGuide(version)
+    const guide = readReleasedPage(version, GUIDE)
     before = synthesise(guide, await releaseConstructs(version))
     after = synthesise(guide, today)
   }, 120_000)
@@ -96,6 +94,20 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.7.0')))("the guide's production
   })
 })
 
+it.each(RELEASES.slice(RELEASES.indexOf('0.9.0')))(
+  "the table with the guide's own index of %s stays the same",
+  async (version) => {
+    const code = extractSample(readReleasedPage(version, 'docs/guide/09-change.md'), 'tableProps:')
+    const [before, after] = [await releaseConstructs(version), today].map(({ TransactionalOutbox }) => {
+      const stack = new Stack(new App(), 'Shop')
+      runSample(stack, code, { TransactionalOutbox, AttributeType, yourProps: { source: 'shop' } })
+      return Template.fromStack(stack).findResources('AWS::DynamoDB::GlobalTable')
+    })
+    expect(Object.values(before ?? {})[0]?.['Properties'].GlobalSecondaryIndexes).toHaveLength(2)
+    expect(after).toEqual(before)
+  },
+)
+
 it("today's guide has a stack that this test can build once it is released", () => {
   expect(logicalIds(synthesise(readFileSync(GUIDE, 'utf8'), today))).toContainEqual(
     expect.stringMatching(/^OutboxVerifier/),
@@ -103,5 +115,5 @@ it("today's guide has a stack that this test can build once it is released", () 
 }, 60_000)
 
 it('a release fails if its guide has no production stack', () => {
-  expect(() => synthesise('# Deploy', today)).toThrow('Expected the production stack')
+  expect(() => synthesise('# Deploy', today)).toThrow('Expected the guide to have a sample')
 })
