@@ -15,6 +15,7 @@ import {
   deny,
   denyUploads,
   disable,
+  finishSweep,
   inject,
   MAIL,
   makeDeadLetter,
@@ -39,6 +40,7 @@ export interface Failure extends ShopOptions {
   readonly lasts?: number
   /** What differs in the compact layout. */
   readonly ifCompact?: Partial<Pick<Failure, 'pages' | 'says'>>
+  readonly beforeCommands?: (shop: Shop) => Promise<unknown>
   /** What each command must then say. */
   readonly says?: { readonly doctor: RegExp; readonly status?: RegExp }
 }
@@ -57,10 +59,11 @@ export const DECIDING_FAILURES: readonly Failure[] = [
     props: () => ({ sweeper: { maxPublishRate: 1 } }),
     cause: steps(...Array.from({ length: 250 }, (_, index) => publish(`due-${index}`, 1))),
     pages: LATE,
+    // The event that a running sweep has claimed counts as pending.
+    beforeCommands: finishSweep,
     says: {
       doctor: /A scheduled event is \d min.* overdue\. .*sweeps did not finish/,
-      // A sweep may be running, and the one event that it has claimed counts as pending.
-      status: /\npending +(0|1, .*)\n.*\nscheduled +\d+, the first is \d min.* overdue/,
+      status: /\npending +0\n.*\nscheduled +\d+, the first is \d min.* overdue/,
     },
   },
   {

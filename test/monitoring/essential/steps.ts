@@ -3,7 +3,7 @@
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { jsonResponse } from 'serverless-outbox/local'
 import { runAwsCli } from '../../operations/aws-cli.js'
-import { killCaller } from '../../support/cloud/outbox-cloud.js'
+import { killCaller, SWEEPER } from '../../support/cloud/outbox-cloud.js'
 import { editRow } from '../../support/cloud/rows.js'
 import type { Shop } from './set-up.js'
 
@@ -92,4 +92,15 @@ export const moveNotices: Step = (shop) => {
   return aws(
     `sqs start-message-move-task --source-arn ${arn('DeadLetterQueue')} --destination-arn ${arn('RedriveQueue')}`,
   )(shop)
+}
+
+/** Advances the clock to the end of the running sweep, or else of the next one. */
+export async function finishSweep({ cloud }: Shop): Promise<void> {
+  let hasEnded = false
+  cloud.listen({
+    onInvocation: ({ kind, functionName }) => {
+      hasEnded ||= kind === 'end' && functionName === cloud.physicalId(SWEEPER)
+    },
+  })
+  while (!hasEnded) await cloud.clock.advance('1s')
 }
