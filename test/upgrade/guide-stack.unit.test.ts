@@ -1,7 +1,7 @@
 // Builds the production stack that each release's guide taught, with that release's constructs and with today's.
 // The code comes from the guide in the release's commit, so recording a release adds its stack.
 
-import { readFileSync, rmSync } from 'node:fs'
+import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fullDiff, ResourceImpact } from '@aws-cdk/cloudformation-diff'
 import { App, Stack } from 'aws-cdk-lib'
@@ -10,7 +10,7 @@ import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { defineConsumer } from 'serverless-outbox'
 import * as today from 'serverless-outbox/cdk'
 import { beforeAll, describe, expect, it } from 'vitest'
-import { runSample } from '../docs/stack-samples.js'
+import { runSample, sampleWith } from '../docs/stack-samples.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { checkOut, RELEASES, releaseConstructs } from '../support/earlier-releases.js'
 import { orderPaid } from '../support/events.js'
@@ -19,25 +19,22 @@ const GUIDE = 'docs/guide/08-deploy.md'
 /** The stack is made of the first block that has each text. */
 const SAMPLES = ['new TransactionalOutbox(', 'outbox.grantOnCall(']
 
-function readReleasedPage(version: string, page: string): string {
+function readSamples(page: string, texts: readonly string[]): string {
+  return texts.map((text) => sampleWith(page, text)).join('\n')
+}
+
+function readReleasedSamples(version: string, page: string, texts: readonly string[]): string {
   const folder = checkOut(version, [page])
   try {
-    return readFileSync(join(folder, page), 'utf8')
+    return readSamples(join(folder, page), texts)
   } finally {
     rmSync(folder, { recursive: true })
   }
 }
 
-function extractSample(guide: string, text: string): string {
-  const block = guide.match(/(?<=^```ts$).*?(?=^```$)/gms)?.find((code) => code.includes(text))
-  if (block === undefined) throw new Error(`Expected the guide to have a sample with \`${text}\``)
-  return block.replace(/^import .*$/gm, '')
-}
-
-function synthesise(guide: string, { TransactionalOutbox }: typeof today): Template {
+function synthesise(code: string, { TransactionalOutbox }: typeof today): Template {
   // The name is long, so that the names which are made from it get shortened.
   const stack = new Stack(new App(), 'Production-OrderService-Europe')
-  const code = SAMPLES.map((text) => extractSample(guide, text)).join('\n')
   const outbox = runSample<today.TransactionalOutbox>(stack, `${code}\nreturn outbox`, {
     TransactionalOutbox,
     ordersFunction: handlerFunction(stack, 'Orders'),
@@ -70,9 +67,9 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.7.0')))("the guide's production
   let before: Template
   let after: Template
   beforeAll(async () => {
-    const guide = readReleasedPage(version, GUIDE)
-    before = synthesise(guide, await releaseConstructs(version))
-    after = synthesise(guide, today)
+    const code = readReleasedSamples(version, GUIDE, SAMPLES)
+    before = synthesise(code, await releaseConstructs(version))
+    after = synthesise(code, today)
   }, 120_000)
 
   it('gains and loses no resource', () => {
@@ -97,7 +94,7 @@ describe.each(RELEASES.slice(RELEASES.indexOf('0.7.0')))("the guide's production
 it.each(RELEASES.slice(RELEASES.indexOf('0.9.0')))(
   "the table with the guide's own index of %s stays the same",
   async (version) => {
-    const code = extractSample(readReleasedPage(version, 'docs/guide/09-change.md'), 'tableProps:')
+    const code = readReleasedSamples(version, 'docs/guide/09-change.md', ['tableProps:'])
     const [before, after] = [await releaseConstructs(version), today].map(({ TransactionalOutbox }) => {
       const stack = new Stack(new App(), 'Shop')
       runSample(stack, code, { TransactionalOutbox, AttributeType, yourProps: { source: 'shop' } })
@@ -109,11 +106,13 @@ it.each(RELEASES.slice(RELEASES.indexOf('0.9.0')))(
 )
 
 it("today's guide has a stack that this test can build once it is released", () => {
-  expect(logicalIds(synthesise(readFileSync(GUIDE, 'utf8'), today))).toContainEqual(
+  expect(logicalIds(synthesise(readSamples(GUIDE, SAMPLES), today))).toContainEqual(
     expect.stringMatching(/^OutboxVerifier/),
   )
 }, 60_000)
 
 it('a release fails if its guide has no production stack', () => {
-  expect(() => synthesise('# Deploy', today)).toThrow('Expected the guide to have a sample')
+  expect(() => readSamples('CHANGELOG.md', SAMPLES)).toThrow(
+    'Expected a block with `new TransactionalOutbox(`',
+  )
 })
