@@ -40,13 +40,9 @@ const lostEvent = shared(async (context): Promise<string> => {
     new DeleteItemCommand({ TableName: output(INBOX), Key: { pk: { S: recordKey(eventId).pk } } }),
   )
   await clock.sleep(SKIPPED_MS + 10_000)
-  await startRun(context)
+  await invokeScheduled(context, 'VerifySchedule', 'Event')
   return eventId
 })
-
-function startRun(context: CheckContext): Promise<void> {
-  return invokeScheduled(context, 'VerifySchedule', 'Event')
-}
 
 /** The first run saves an empty checkpoint before it checks anything, so the item alone proves too little. */
 async function describeCheckpoint(context: CheckContext, lostId: string): Promise<string> {
@@ -87,17 +83,12 @@ export const VERIFIER_CHECKS: readonly Check[] = [
     expected: SAVED,
     run: async (context) => {
       const eventId = await lostEvent(context)
-      const waitForSave = (): Promise<string> =>
-        poll(
-          context,
-          SOON,
-          () => describeCheckpoint(context, eventId),
-          (found) => found === SAVED,
-        )
-      if ((await waitForSave()) === SAVED) return SAVED
-      // At the full hour, the schedule starts a run too. If the two overlap, only one saves, and it may be the earlier one.
-      await startRun(context)
-      return { actual: await waitForSave(), detail: 'after a second run' }
+      return poll(
+        context,
+        SOON,
+        () => describeCheckpoint(context, eventId),
+        (found) => found === SAVED,
+      )
     },
   },
 ]

@@ -56,16 +56,16 @@ const SAVED = { ...EMPTY, until: 2, open: [{ eventId: 'lost', publishedAt: 1, mi
 const BEHIND = { ...SAVED, until: 0 }
 
 it.each([
-  ['has the missing event', 'its run saves', [SAVED]],
-  ['has the missing event', "the schedule's run saves first", [EMPTY, SAVED]],
-  ['did not advance', 'the checkpoint stays before the event', [BEHIND, BEHIND]],
-  ['no checkpoint', 'no run can save', [undefined, undefined]],
-])('hourly-checkpoint reports "%s" if %s', async (actual, _, afterEachRun) => {
+  ['has the missing event', 'its run saves', SAVED],
+  ['lacks the missing event', 'its run saves only its start', EMPTY],
+  ['did not advance', 'the checkpoint stays before the event', BEHIND],
+  ['no checkpoint', 'its run cannot save', undefined],
+])('hourly-checkpoint reports "%s" if %s', async (actual, _, afterRun) => {
   dynamoDb.on(GetItemCommand).callsFake(({ TableName }) => {
     if (TableName === 'VerifiedInbox') return { Item: {} }
-    const checkpoint = afterEachRun[countRuns() - 1]
+    const checkpoint = countRuns() > 0 ? afterRun : undefined
     return { Item: checkpoint && { obCheckpoint: { B: gzipSync(JSON.stringify(checkpoint)) } } }
   })
   expect(await resultOf('hourly-checkpoint')).toMatchObject({ actual })
-  expect(countRuns()).toBe(afterEachRun.length)
+  expect(countRuns()).toBe(1)
 })
