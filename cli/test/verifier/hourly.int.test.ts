@@ -89,7 +89,10 @@ function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6
 
 it('runs each full hour, and reads a settled event only once', async () => {
   await passFullHour()
-  expect(cloud.invocations(VERIFIER)).toHaveLength(1)
+  // Another full hour may have come during the set-up.
+  const starts = cloud.invocations(VERIFIER).map(({ begin }) => begin)
+  expect(starts.filter((at) => at.getUTCMinutes() !== 0)).toEqual([])
+  expect(starts.filter((at) => cloud.clock.now() - at.getTime() < 3_600_000)).toHaveLength(1)
   await publish(order('Placed', 'a', 1), order('Sent', 'a', 2))
   expect(await runVerifier(cloud)).toEqual({ events: 2, ...HEALTHY })
   expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
