@@ -9,7 +9,7 @@ import { CannotRun, type Check, type CheckContext } from '../check.js'
 import type { ItemKey } from '../probe/protocol.js'
 import { isFiring, METRIC_DELAY, readMetric } from './cloudwatch.js'
 import { alarmOf } from './consumer-alarms.js'
-import { poll, shared } from './context.js'
+import { type Patience, poll, shared } from './context.js'
 import { readItem, SOON } from './evidence.js'
 import { commit } from './probe.js'
 import { invokeScheduled } from './schedules.js'
@@ -18,6 +18,8 @@ const CONSUMER = 'Verified'
 const INBOX = `${CONSUMER}Inbox`
 const DEPENDENTS = ['lib/cdk/grants/verifiers.ts', 'docs/nightly-check.md']
 const SAVED = 'has the missing event'
+/** Throttling can delay the run's start, and the run then waits for the missing event. */
+const RUN_TIME: Patience = { within: 360 }
 
 function recordKey(eventId: string): ItemKey {
   return inboxKey(CONSUMER, eventId, { partitionKey: 'pk' }) as ItemKey
@@ -85,7 +87,7 @@ export const VERIFIER_CHECKS: readonly Check[] = [
       const eventId = await lostEvent(context)
       return poll(
         context,
-        SOON,
+        RUN_TIME,
         () => describeCheckpoint(context, eventId),
         (found) => found === SAVED,
       )
