@@ -4,12 +4,13 @@ import { expect, it } from 'vitest'
 import { codeBlocks, PAGES } from '../support/docs/pages.js'
 
 const SOURCE_LINK = /\]\(([^)]+\.(?:ts|yml))\)/g
+const TERMINAL = ['sh', 'console']
 const INDENTS = ['', '  ', '    ']
 
 it.each(PAGES.filter((page) => page.startsWith('docs/recipes/')))(
-  '%s: each block is an exact quote from the file that is linked above it',
+  '%s: each block of code is an exact quote from the file that is linked above it',
   (page) => {
-    const blocks = codeBlocks(page)
+    const blocks = codeBlocks(page).filter(({ language }) => !TERMINAL.includes(language))
     expect(blocks).not.toEqual([])
     for (const { line, before, code } of blocks) {
       const link =
