@@ -28,8 +28,7 @@ jobs:
           version=$(node -p "require('./package.json').version")
           test "$GITHUB_REF_NAME" = "v$version"
           grep -qF "## [$version]" CHANGELOG.md
-          test -f "test/upgrade/releases/$version/template.json"
-          test -f "test/upgrade/releases/$version/company-app.json"
+          test -f "test/upgrade/releases/$version/commit.txt"
       # npm skips an optional dependency that does not exist, but Yarn fails the whole install.
       - name: Every optional dependency exists
         run: |

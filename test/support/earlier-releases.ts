@@ -1,23 +1,23 @@
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
 import type * as Constructs from '../../lib/cdk/index.js'
 import type * as Package from '../../lib/index.js'
 import type { RecordedRows } from '../../scripts/record-release/recorded-rows.js'
+import { listVersions, RECORDINGS, readRecording } from '../../scripts/record-release/recordings.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
-const RECORDINGS = join(ROOT, 'test/upgrade/releases')
 
 /** The versions that `scripts/record-release.ts` has recorded, oldest first. */
-export const RELEASES: readonly string[] = readdirSync(RECORDINGS).sort((a, b) =>
-  a.localeCompare(b, 'en', { numeric: true }),
-)
+export const RELEASES: readonly string[] = listVersions(RECORDINGS)
 
-/** Returns the text of a file that was recorded for a release. */
+/** Returns the text of a release's recorded file. If the release did not change it, that is an earlier release's file. */
 export function recorded(version: string, file: string): string {
-  return readFileSync(join(RECORDINGS, version, file), 'utf8')
+  const text = RELEASES.includes(version) ? readRecording(RECORDINGS, version, file) : undefined
+  if (text === undefined) throw new Error(`Expected release ${version} to have a recording of ${file}`)
+  return text
 }
 
 /**
@@ -70,7 +70,8 @@ export interface Release extends RecordedRows {
   readonly version: string
 }
 
-/** What every release left in users' tables, queues and buckets, oldest first. */
+/** What the releases left in users' tables, queues and buckets, oldest first. One that changed nothing is left out. */
 export function recordedReleases(): readonly Release[] {
-  return RELEASES.map((version) => ({ version, ...JSON.parse(recorded(version, 'rows.json')) }))
+  const changed = RELEASES.filter((version) => existsSync(join(RECORDINGS, version, 'rows.json')))
+  return changed.map((version) => ({ version, ...JSON.parse(recorded(version, 'rows.json')) }))
 }

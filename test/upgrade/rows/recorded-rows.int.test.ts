@@ -99,7 +99,7 @@ async function expectDelivered(rows: readonly StoredRecording[]): Promise<void> 
 }
 
 it("every release's recording has a row for every state and form", () => {
-  expect(releases.map(({ version }) => version)).toEqual(expect.arrayContaining(['0.1.0', '0.2.0']))
+  expect(releases.map(({ version }) => version)).toContain('0.1.0')
   for (const { tables, region } of releases) {
     expect(region).toBe(cloud.region)
     for (const { rows } of tables)

@@ -1,8 +1,7 @@
-import { readFile } from 'node:fs/promises'
 import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { RELEASES } from '../../../../../test/support/earlier-releases.js'
+import { RELEASES, recorded } from '../../../../../test/support/earlier-releases.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
@@ -79,7 +78,7 @@ it('does not guess between two consumers with one name', async () => {
 })
 
 it.each(RELEASES)('recognises the rules that %s deployed', async (release) => {
-  const { Resources } = JSON.parse(await readFile(`test/upgrade/releases/${release}/template.json`, 'utf8'))
+  const { Resources } = JSON.parse(recorded(release, 'template.json'))
   const Rules = Object.keys(Resources)
     .filter((id) => Resources[id].Type === 'AWS::Events::Rule')
     .map((Name) => ({ Name, Description: Resources[Name].Properties.Description }))
