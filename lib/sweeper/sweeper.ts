@@ -142,24 +142,40 @@ const BACKLOG_BUDGET = 6_000
 /** The time that every sweep reserves for the archive, so that a large backlog cannot starve it. */
 const ARCHIVE_BUDGET = 8_000
 
-/**
- * A call takes at most 5 s and a write at most 4 s, so the last slice ends 5 s early. Time that one part does not use
- * goes to the later ones.
- */
+/** From the last claim until its events must be sent. A call to the bus takes at most 5 s. */
+const SEND_BUDGET = 6_000
+
+/** For saving the outcomes of the last due events. A write takes at most 4 s. */
+const SETTLE_BUDGET = 4_000
+
+/** For sending missing dead-letter notices, even if the due events have used all of their time. */
+const NOTICES_BUDGET = 3_000
+
+/** For giving a TTL to rows that waited for a former archive. An archive gets this time on top of its own budget. */
+const EXPIRY_BUDGET = 1_000
+
+/** For claiming the suspects, which are the events that may have crashed an earlier sweep. */
+const SUSPECT_CLAIM_BUDGET = 1_000
+
+/** For starting to save the last suspect's outcome. That write can finish during `TIMEOUT_MARGIN`. */
+const SUSPECT_SETTLE_BUDGET = 1_000
+
+/** Lets the last write finish before the function times out. */
+const TIMEOUT_MARGIN = 5_000
+
+/** Counts backwards from the function's timeout. Time that one part does not use goes to the later ones. */
 export function sweepTimes(now: number, remaining: number, hasArchive: boolean): SweepTimes {
-  const end = now + remaining
-  const early = hasArchive ? ARCHIVE_BUDGET : 0
-  return {
-    backlogUntil: Math.min(now + BACKLOG_BUDGET, end - early - 27_000),
-    due: {
-      claimUntil: end - early - 27_000,
-      sendUntil: end - early - 21_000,
-      settleUntil: end - early - 17_000,
-    },
-    noticesUntil: end - early - 14_000,
-    archiveUntil: end - 13_000,
-    suspects: { claimUntil: end - 12_000, sendUntil: end - 6_000, settleUntil: end - 5_000 },
-  }
+  const suspects = deliveryDeadlines(now + remaining - TIMEOUT_MARGIN, SUSPECT_SETTLE_BUDGET)
+  const archiveUntil = suspects.claimUntil - SUSPECT_CLAIM_BUDGET
+  const noticesUntil = archiveUntil - EXPIRY_BUDGET - (hasArchive ? ARCHIVE_BUDGET : 0)
+  const due = deliveryDeadlines(noticesUntil - NOTICES_BUDGET, SETTLE_BUDGET)
+  const backlogUntil = Math.min(now + BACKLOG_BUDGET, due.claimUntil)
+  return { backlogUntil, due, noticesUntil, archiveUntil, suspects }
+}
+
+function deliveryDeadlines(settleUntil: number, settleBudget: number): DeliveryDeadlines {
+  const sendUntil = settleUntil - settleBudget
+  return { claimUntil: sendUntil - SEND_BUDGET, sendUntil, settleUntil }
 }
 
 export interface SweeperOptions {
