@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import { fileURLToPath } from 'node:url'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -14,6 +15,15 @@ const inputs = ({ metafile }: HandlerBundle): string[] => Object.keys(metafile.i
 /** The inputs whose path contains one of these packages or folders. */
 const matching = (bundle: HandlerBundle, ...places: readonly string[]): string[] =>
   inputs(bundle).filter((input) => places.some((place) => input.includes(place)))
+
+/** Like `matching`, but only the inputs that add code. esbuild reads more files than it takes code from. */
+const included = ({ metafile }: HandlerBundle, ...places: readonly string[]): string[] =>
+  Object.values(metafile.outputs)
+    .flatMap(({ inputs }) => Object.entries(inputs))
+    .filter(
+      ([input, { bytesInOutput }]) => bytesInOutput > 0 && places.some((place) => input.includes(place)),
+    )
+    .map(([input]) => input)
 
 function sha256(bytes: Uint8Array): string {
   return createHash('sha256').update(bytes).digest('hex')
@@ -65,16 +75,14 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
   })
 })
 
-describe("the bundle of a service's function", () => {
-  /** Like `matching`, but only the inputs that add code. esbuild reads more files than it takes code from. */
-  const included = ({ metafile }: HandlerBundle, ...places: readonly string[]): string[] =>
-    Object.values(metafile.outputs)
-      .flatMap(({ inputs }) => Object.entries(inputs))
-      .filter(
-        ([input, { bytesInOutput }]) => bytesInOutput > 0 && places.some((place) => input.includes(place)),
-      )
-      .map(([input]) => input)
+// The rest of `cli` runs only on an operator's machine. Add a file to the list only if it should run in users' accounts.
+it('the deployed verifier has exactly the files of the command that verifier-files.txt lists', async () => {
+  const bundle = await handlerBundle(ROOT, 'cli/verifier/handler.ts')
+  const listed = readFileSync(new URL('verifier-files.txt', import.meta.url), 'utf8')
+  expect(included(bundle, 'cli/').sort()).toEqual(listed.trim().split('\n'))
+})
 
+describe("the bundle of a service's function", () => {
   it('leaves the CDK, the local cloud, the relay, the consumer and their libraries out of a writer', async () => {
     const bundle = await handlerBundle(ROOT, 'test/deployment/writer-only.ts')
     expect(included(bundle, 'lib/outbox/outbox.ts')).toHaveLength(1)
