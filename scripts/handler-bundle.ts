@@ -6,6 +6,8 @@ export interface HandlerBundle {
   readonly code: Uint8Array
   readonly sourceMap: Uint8Array
   readonly metafile: Metafile
+  /** The files that were bundled. The metafile also lists a plugin's module, which is not a file. */
+  readonly files: readonly string[]
 }
 
 /** The source file of each function that the package ships, by name. The two that need the command's code are in `cli`. */
@@ -18,6 +20,8 @@ export function handlerEntryPoints(root: string): ReadonlyMap<string, string> {
   ])
 }
 
+const PLUGIN_NAMESPACE = 'required'
+
 /**
  * Turns the SDK's `import 'node:http'` into a `require`. An import reads every export, and on Node 24 the `WebSocket`
  * export loads all of `fetch`'s code, which no function uses.
@@ -26,9 +30,9 @@ const requireHttp: Plugin = {
   name: 'require-http',
   setup(bundler) {
     bundler.onResolve({ filter: /^(node:)?http$/ }, ({ kind }) =>
-      kind === 'require-call' ? undefined : { path: 'http', namespace: 'required' },
+      kind === 'require-call' ? undefined : { path: 'http', namespace: PLUGIN_NAMESPACE },
     )
-    bundler.onLoad({ filter: /^/, namespace: 'required' }, () => ({
+    bundler.onLoad({ filter: /^/, namespace: PLUGIN_NAMESPACE }, () => ({
       contents: "module.exports = require('node:http')",
     }))
   },
@@ -68,5 +72,6 @@ export async function handlerBundle(root: string, entryPoint: string): Promise<H
     if (found === undefined) throw new Error(`esbuild wrote no ${suffix} for ${entryPoint}`)
     return found.contents
   }
-  return { code: file('index.mjs'), sourceMap: file('index.mjs.map'), metafile }
+  const files = Object.keys(metafile.inputs).filter((input) => !input.startsWith(`${PLUGIN_NAMESPACE}:`))
+  return { code: file('index.mjs'), sourceMap: file('index.mjs.map'), metafile, files }
 }

@@ -1,6 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { BundleCache } from '../../scripts/bundle-cache.js'
+import { handlerBundle } from '../../scripts/handler-bundle.js'
 import { Project, STARTED } from '../support/source-project.js'
 
 const INPUTS = ['src/main.ts', 'src/util/index.ts', 'node_modules/tea/index.js']
@@ -42,6 +43,13 @@ describe('a cached bundle', () => {
 
   it('is not stored if an input was saved during the build', () => {
     expect(cached(built(STARTED.beforeTheSaves))).toBeUndefined()
+  })
+
+  it('is stored for a handler that imports node:http, which a plugin replaces', async () => {
+    const project = new Project({ 'src/main.ts': "export { request } from 'node:http'" })
+    const { files } = await handlerBundle(project.root, 'src/main.ts')
+    new BundleCache(project.root, 'flags', STARTED.afterTheSaves).write(OUTPUTS, files)
+    expect(cached(project)).toEqual(OUTPUTS)
   })
 
   it('is ignored when it is damaged', () => {
