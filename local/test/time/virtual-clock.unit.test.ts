@@ -16,10 +16,10 @@ beforeEach(() => {
 
 afterEach(() => clock.stop())
 
-describe('VirtualClock.advance', () => {
+describe.each(['advance', 'skip'] as const)('VirtualClock.%s', (move) => {
   it('moves now() by the duration, plus the real time that passes', async () => {
     const before = clock.now()
-    await clock.advance('2h')
+    await clock[move]('2h')
     const moved = clock.now() - before
     expect(moved).toBeGreaterThanOrEqual(120 * MINUTE)
     expect(moved).toBeLessThan(121 * MINUTE)
@@ -33,7 +33,7 @@ describe('VirtualClock.advance', () => {
       woken.push(`${name} ${Math.round((clock.now() - before) / MINUTE)}`)
     }
     const sleeps = [sleep('c', 30), sleep('a', 10), sleep('b', 20)]
-    await clock.advance('1h')
+    await clock[move]('1h')
     await Promise.all(sleeps)
     expect(woken).toEqual(['a 10', 'b 20', 'c 30'])
   })
@@ -48,7 +48,7 @@ describe('VirtualClock.advance', () => {
     }
     const chained = chain()
     const late = clock.sleep(25 * MINUTE, never).then(() => woken.push('late'))
-    await clock.advance('30m')
+    await clock[move]('30m')
     await Promise.all([chained, late])
     expect(woken).toEqual(['chain 1', 'chain 2', 'late', 'chain 3'])
   })
@@ -64,7 +64,7 @@ describe('VirtualClock.advance', () => {
     }
     const working = work()
     const later = clock.sleep(2 * MINUTE, never).then(() => done.push('later'))
-    await clock.advance('5m')
+    await clock[move]('5m')
     await Promise.all([working, later])
     expect(done).toEqual(['work', 'later'])
   })
@@ -79,7 +79,7 @@ describe('VirtualClock.advance', () => {
       }
     }
     const polling = poll()
-    await clock.advance('7d')
+    await clock[move]('7d')
     expect(polls).toBe(1)
     stop.abort()
     await polling
@@ -90,7 +90,7 @@ describe('VirtualClock.advance', () => {
     const jumps: number[] = []
     activity.addProbe(async () => (clock.now() < due ? due : undefined))
     clock.onJump(() => jumps.push(clock.now()))
-    await clock.advance('1h')
+    await clock[move]('1h')
     expect(jumps).toHaveLength(2)
     expect(jumps[0]).toBeGreaterThanOrEqual(due)
     expect(jumps[0]).toBeLessThan(due + MINUTE)
@@ -98,12 +98,23 @@ describe('VirtualClock.advance', () => {
 
   it('adds up concurrent calls', async () => {
     const before = clock.now()
-    await Promise.all([clock.advance('1h'), clock.advance('1h')])
+    await Promise.all([clock[move]('1h'), clock[move]('1h')])
     expect(clock.now() - before).toBeGreaterThanOrEqual(120 * MINUTE)
   })
 
+  it('names a loop of consumers as a possible cause if the cloud stays busy', async () => {
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    onTestFinished(() => void vi.useRealTimers())
+    activity.begin('sqs:ReceiveMessage')
+    const refused = expect(clock[move]('1h')).rejects.toThrow(
+      /Still busy: sqs:ReceiveMessage\. Your consumers may be in a loop/,
+    )
+    await vi.advanceTimersByTimeAsync(MINUTE)
+    await refused
+  })
+
   it.each([-1, 'soon', Number.NaN, '-3m'])('refuses %s', (duration) => {
-    expect(() => clock.advance(duration)).toThrow(/Expected `duration` to be milliseconds or text such as/)
+    expect(() => clock[move](duration)).toThrow(/Expected `duration` to be milliseconds or text such as/)
   })
 })
 
