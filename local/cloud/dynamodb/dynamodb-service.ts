@@ -16,6 +16,8 @@ export interface DynamoDbService {
   readonly providers: readonly ResourceProvider[]
   readonly streams: StreamRegistry
   readonly keysOf: KeysOf
+  /** Grows with every write to any table. */
+  readonly countWrites: () => number
   readonly replicaOf: (tableName: string) => Replica
   readonly stop: () => Promise<void>
 }
@@ -53,6 +55,7 @@ export function createDynamoDbService(
     ],
     streams,
     keysOf,
+    countWrites: () => gate.finishedWrites,
     replicaOf: (tableName) =>
       new Replica({
         tableName,

@@ -6,8 +6,14 @@ interface Waiting {
 /** A first-come, first-served lock. Writes can run in parallel, or one piece of work can run alone. */
 export class WriteGate {
   #writes = 0
+  #finished = 0
   #isLocked = false
   readonly #waiting: Waiting[] = []
+
+  /** How many writes have ended, including `exclusive` work. */
+  get finishedWrites(): number {
+    return this.#finished
+  }
 
   /** Runs a write. It waits for any `exclusive` work that is running or was requested earlier. */
   async shared<T>(write: () => Promise<T>): Promise<T> {
@@ -16,6 +22,7 @@ export class WriteGate {
       return await write()
     } finally {
       this.#writes -= 1
+      this.#finished += 1
       this.#admit()
     }
   }
@@ -27,6 +34,7 @@ export class WriteGate {
       return await work()
     } finally {
       this.#isLocked = false
+      this.#finished += 1
       this.#admit()
     }
   }
