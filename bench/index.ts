@@ -19,6 +19,7 @@ import { money } from './money.js'
 import { backlog, relay } from './relay.js'
 import type { BenchRun, Figure } from './shared/benchmark.js'
 import { Bundler } from './shared/function-process.js'
+import { skip } from './skip.js'
 import { startUp } from './start-up.js'
 import { units } from './units.js'
 import { verify } from './verify.js'
@@ -36,6 +37,7 @@ const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[
   'cold-start': coldStart,
   'start-up': startUp,
   'daily-loop': dailyLoop,
+  skip,
   units,
   money,
   delay,

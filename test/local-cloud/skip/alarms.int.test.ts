@@ -1,0 +1,78 @@
+import { EventBridge } from '@aws-sdk/client-eventbridge'
+import { Scheduler, type UpdateScheduleInput } from '@aws-sdk/client-scheduler'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { beforeAll, expect, it } from 'vitest'
+import { DAY } from '../../../local/cloud/time/clock.js'
+import { firingAlarms, runsOf, setUp, synth } from './set-up.js'
+
+let assembly: string
+
+beforeAll(async () => {
+  assembly = await synth({ names: ['Loans'] })
+})
+
+async function setSchedule(cloud: LocalCloud, part: string, State: 'ENABLED' | 'DISABLED') {
+  const scheduler = new Scheduler(cloud.clientConfig)
+  const Name = cloud
+    .resources('AWS::Scheduler::Schedule')
+    .find(({ logicalId }) => logicalId.includes(part))?.ref
+  await scheduler.updateSchedule({
+    ...((await scheduler.getSchedule({ Name })) as UpdateScheduleInput),
+    State,
+  })
+  scheduler.destroy()
+}
+
+it('no alarm fires for the runs that a skip leaves out, even if it is stopped', async () => {
+  const cloud = await setUp(assembly)
+  const start = cloud.clock.now()
+  const stopping = new AbortController()
+  void cloud.clock.sleep(DAY / 4).then(() => stopping.abort())
+
+  await cloud.clock.skip('30d', stopping.signal)
+  expect(cloud.clock.now()).toBeLessThan(start + DAY)
+  expect(firingAlarms(cloud)).toEqual([])
+  await cloud.clock.advance('3m')
+  expect(firingAlarms(cloud)).toEqual([])
+  for (const duration of ['2h', '2h', '2h', '1d']) {
+    await cloud.clock.skip(duration)
+    expect(firingAlarms(cloud)).toEqual([])
+  }
+})
+
+it('the scheduled verify stays off after a skip, even if its schedule is updated', async () => {
+  const cloud = await setUp(assembly)
+  await cloud.clock.skip(0)
+  const before = runsOf(cloud, 'Loans/Verifier')
+  await cloud.clock.skip('1d')
+  await setSchedule(cloud, 'Verif', 'ENABLED')
+  await setSchedule(cloud, 'Sweep', 'DISABLED')
+  await cloud.clock.advance('61m')
+  expect(runsOf(cloud, 'Loans/Verifier')).toEqual(before)
+})
+
+it('a real fault raises its alarm by the end of a skip, although no event is due', async () => {
+  const cloud = await setUp(assembly)
+  const alarmsAfterSkip = async () => {
+    await cloud.clock.skip('6h')
+    return firingAlarms(cloud)
+  }
+
+  cloud.faults.outage('events')
+  expect(await alarmsAfterSkip()).toEqual(['no-heartbeat'])
+  cloud.faults.clear()
+
+  cloud.faults.outage('s3')
+  expect(await alarmsAfterSkip()).toEqual(['keeper-failing'])
+  cloud.faults.clear()
+
+  await setSchedule(cloud, 'Sweep', 'DISABLED')
+  expect(await alarmsAfterSkip()).toEqual(['no-heartbeat'])
+  await setSchedule(cloud, 'Sweep', 'ENABLED')
+
+  const rule = cloud.resources('AWS::Events::Rule').find(({ logicalId }) => logicalId.includes('Timers'))
+  const [EventBusName, Name] = String(rule?.ref).split('|')
+  const events = new EventBridge(cloud.clientConfig)
+  await events.disableRule({ EventBusName, Name }).finally(() => events.destroy())
+  expect(await alarmsAfterSkip()).toEqual(['consumer-stalled'])
+})
