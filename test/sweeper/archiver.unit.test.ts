@@ -161,6 +161,18 @@ describe('Archiver, when something goes wrong', () => {
     expect(isInTable(setup, 'a1')).toBe(false)
   })
 
+  it('reports the delay of an archived row until it is deleted', async () => {
+    const setup = setUp()
+    setup.write(OWNER.archive, ['a1'], -2 * HOUR, published)
+    for (const isFailing of [true, true, false, false]) {
+      setup.store.fail(() => isFailing)
+      await setup.sweep()
+      setup.clock.advance(HOUR)
+    }
+    const delays = setup.sink.durations[METRIC.archiveDelay] ?? []
+    expect(delays.map((delay) => Math.round((delay * SECOND) / HOUR))).toEqual([2, 3, 4, 0])
+  })
+
   it('retries a failed deletion without archiving the row again', async () => {
     const setup = setUp()
     setup.write(OWNER.archive, ['a1', 'b1'], -2 * HOUR, published)
