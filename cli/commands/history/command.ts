@@ -14,7 +14,8 @@ const MAX_LIMIT = 10_000
 export function historyCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('history')
     .description(
-      "Lists an aggregate's events, and what each consumer did with them. Never shows a payload. Changes nothing.",
+      "Lists an aggregate's events, and what each consumer did with them. Never shows a payload. Changes nothing. " +
+        "Shows only this outbox's events. For events that another service sent in response, run it with that service's --stack.",
     )
     .argument('<Type/id>', 'the aggregate, such as Order/42', aggregateArgument)
     .option(

@@ -31,3 +31,8 @@ it.each([
 ])('leads from "%s" to %s', (problem, command) => {
   expect(help).toMatch(new RegExp(`${problem}.* {2}${command}$`, 'm'))
 })
+
+it("says that `history` leaves out other services' events", async () => {
+  const { out } = await runCli(['history', '--help'])
+  expect(out.replace(/\s+/g, ' ')).toMatch(/only this outbox's events.*that service's --stack/)
+})
