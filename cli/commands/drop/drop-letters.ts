@@ -1,6 +1,8 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
+import { parseSources } from '../../../lib/environment.js'
 import { CliError } from '../errors.js'
 import type { Operation, Printer, Report } from '../operation.js'
+import { inlineCommand } from '../printed-command.js'
 import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
 import { splitByCopies, surveyToRemove } from '../shared/consumers/hidden-copies.js'
@@ -16,6 +18,7 @@ import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Scope } from '../shared/deployment/deployment.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
+import { shellWord } from '../text.js'
 import { LostEvents, type LostSelection } from './lost-events.js'
 import { type NeededSkip, neededSkips, skipLines } from './needed-skips.js'
 import type { DropOptions } from './options.js'
@@ -28,6 +31,8 @@ interface Refusals {
 interface ChosenDrops extends ChosenLetters, Refusals {
   readonly isForeign: boolean
   readonly isRecorded: boolean
+  /** The outbox's sources. Empty if they are not known. */
+  readonly sources: readonly string[]
 }
 
 interface DroppedLetters extends RemovedLetters, Refusals {
@@ -91,6 +96,7 @@ export function dropLetters(
         refusals,
         isForeign,
         isRecorded: outbox !== undefined,
+        sources: parseSources(outbox?.environment ?? {}),
       }
     },
     explain: ({ survey, plan }) =>
@@ -126,11 +132,17 @@ export function droppedPrinter(options: DropOptions): Printer<ChosenDrops, Dropp
   const printer = lettersPrinter('dropped', options)
   return {
     ...printer,
-    intro: introLines,
+    intro: (chosen) => [...introLines(chosen), ...sourceWarnings(chosen.plan.chosen, chosen)],
     dryRun: (chosen) => addRefusals(printer.dryRun(chosen), chosen),
     result: ({ skips = [], ...removed }, chosen) => {
-      const { json, hints = [], ...report } = addRefusals(printer.result(removed, chosen), removed)
-      return { ...report, json: { ...json, skips }, hints: [...hints, ...skipLines(skips, chosen.isForeign)] }
+      const report = addRefusals(printer.result(removed, chosen), removed)
+      const { json, hints = [], warnings = [] } = report
+      return {
+        ...report,
+        json: { ...json, skips },
+        hints: [...hints, ...skipLines(skips, chosen.isForeign)],
+        warnings: [...warnings, ...lateSourceWarnings(removed, chosen)],
+      }
     },
   }
 }
@@ -142,6 +154,29 @@ function introLines({ plan, isForeign, isRecorded }: ChosenDrops): string[] {
     ...(isRecorded ? [] : ["Warning: this drop leaves no record, because that needs an outbox's table."]),
     "If another outbox sent these events, its `verify` will call them missing. To avoid that, drop them with that outbox's stack.",
   ]
+}
+
+/** The record of a drop counts only in the sender's table. This does not refuse, because the source may be a former one. */
+function sourceWarnings(letters: readonly Letter[], { sources, consumer }: ChosenDrops): string[] {
+  if (sources.length === 0) return []
+  const unlisted = letters.flatMap(({ writtenFor, source }) =>
+    writtenFor && source && !sources.includes(source) ? source : [],
+  )
+  const repair = `drop <eventId> --aggregate <Type/id> --consumer ${shellWord(consumer)} --stack <stack>`
+  return [...new Set(unlisted)].map(
+    (source) =>
+      `Warning: this outbox does not list the source ${source}. If another outbox sent those events, drop them with ` +
+      "that outbox's stack, or its `verify --resend` brings them back. For each one that you have already dropped here, " +
+      `run ${inlineCommand(repair, {})}, with that outbox's stack, profile and Region.`,
+  )
+}
+
+/** A FIFO queue shows some dead letters only after the question, when those before them are gone. */
+function lateSourceWarnings({ removal }: RemovedLetters, chosen: ChosenDrops): string[] {
+  const given = sourceWarnings(chosen.plan.chosen, chosen)
+  return sourceWarnings([...(removal?.removed.values() ?? [])], chosen).filter(
+    (line) => !given.includes(line),
+  )
 }
 
 function addRefusals(report: Report, { refusals }: Refusals): Report {

@@ -1,4 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { eventBridgeEvent } from '../../../../lib/testing/index.js'
+import { payment } from '../../../../test/support/events.js'
 import { START } from '../../../../test/support/fake-clock.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
 
@@ -32,5 +34,51 @@ describe("dropping a consumer's dead letters", () => {
     })
     expect(out).toContain('skipped  b1  it died during this run')
     expect(stillDead()).toEqual(['b1'])
+  })
+})
+
+describe('dropping dead letters of a source that the outbox does not list', () => {
+  function from(source: string, eventId: string, changes: object = {}) {
+    const envelope = eventBridgeEvent(payment(eventId))
+    return { ...dead(eventId), Body: JSON.stringify({ ...envelope, source, ...changes }) }
+  }
+  const setUp = () =>
+    setUpDeadLetters([from('shop', 'a1'), from('stock', 'b1'), from('stock', 'c1'), from('billing', 'd1')])
+  const warnedSources = (notes: string[]) =>
+    notes.flatMap((note) => /^Warning: .* source (\w+)/.exec(note)?.[1] ?? []).sort()
+
+  it('warns of each source before it asks, and gives the repair', async () => {
+    const { drop, notes } = setUp()
+    let shown: string[] = []
+    await drop(async () => {
+      shown = [...notes]
+      return 'n'
+    })
+    expect(warnedSources(shown)).toEqual(['billing', 'stock'])
+    expect(shown.join('\n')).toMatch(
+      /verify --resend.*outbox drop <eventId> --aggregate <Type\/id> --consumer Mail/s,
+    )
+  })
+
+  it('warns with --yes and --json too, and drops them', async () => {
+    const { runDrop, notes, stillDead } = setUp()
+    const { code, out } = await runDrop([], { all: true, yes: true, json: true })
+    expect(warnedSources(notes)).toEqual(['billing', 'stock'])
+    expect([code, JSON.parse(out), stillDead()]).toEqual([0, expect.any(Object), []])
+  })
+
+  it('warns afterwards of a source that was behind the first ten of a FIFO group', async () => {
+    const { drop, notes } = setUpDeadLetters([
+      ...group(10).map((id) => from('stock', id)),
+      from('billing', 'a11'),
+    ])
+    await drop(async () => 'y')
+    expect(warnedSources(notes)).toEqual(['billing', 'stock'])
+  })
+
+  it('does not warn of an event that no outbox sent', async () => {
+    const { drop, notes } = setUpDeadLetters([from('aws.s3', 'a1', { detail: {} })])
+    await drop(async () => 'y')
+    expect(warnedSources(notes)).toEqual([])
   })
 })

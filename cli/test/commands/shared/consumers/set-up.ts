@@ -61,7 +61,7 @@ const outbox = {
   tableName: 'table',
   keys: { partitionKey: 'pk', sortKey: 'sk' },
   ttlAttribute: 'ttl',
-  environment: {},
+  environment: { OUTBOX_SOURCE: 'shop' },
 }
 
 /** S3 may return fewer keys than its 1,000. */
@@ -184,7 +184,11 @@ export function setUpDeadLetters(
   const table = mockClient(clients.documents).resolves({})
   const runDrop = async (ids: string[], flags: DropOptions, ask?: (question: string) => Promise<string>) => {
     const lines: string[] = []
-    const terminal = { out: (line: string) => void lines.push(line), error: () => undefined, ask }
+    const terminal = {
+      out: (line: string) => void lines.push(line),
+      error: (line: string) => void notes.push(line),
+      ask,
+    }
     const code = await runChange(
       dropLetters(source, createDeployment(source.clients, outbox), ids, flags),
       droppedPrinter({}),
