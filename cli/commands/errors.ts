@@ -1,5 +1,6 @@
 import { errorName } from '../../lib/errors.js'
 import { EncodingError } from '../../lib/util/decode-text.js'
+import { guardAdvice } from '../guard-advice.js'
 import { localFolder, noCloud } from './running-cloud.js'
 import { shellWord } from './text.js'
 
@@ -76,7 +77,7 @@ export function errorLine(error: unknown, where: Where): string {
   if (isDenied(error))
     return (
       `${message.includes('perform:') ? '' : callPrefix(error)}${collapseSpaces(message).replace(/\.?$/, '')}: ` +
-      'add the permission to your role'
+      (guardAdvice(message) ?? 'add the permission to your role')
     )
   const problem = credentialsProblem(name, message)
   if (problem !== undefined) return problem

@@ -2,6 +2,7 @@ import type { PublishPace } from '../../lib/delivery/publish-pace.js'
 import type { SendError } from '../../lib/destination/event-destination.js'
 import { sanitise } from '../../lib/errors.js'
 import type { Clock } from '../../lib/util/clock.js'
+import { guardAdvice } from '../guard-advice.js'
 import { matchesFilters, type ReplayFilters } from './filters.js'
 import { ProgressTracker, STREAK_LIMIT } from './progress-tracker.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
@@ -308,5 +309,6 @@ function failedEvent({ eventId, eventType }: ReplayedEvent, { code, message }: S
 }
 
 function errorText({ code, message }: SendError): string {
-  return sanitise(`${code}: ${message}`)
+  const advice = guardAdvice(message)
+  return `${sanitise(`${code}: ${message}`)}${advice === undefined ? '' : `: ${advice}`}`
 }

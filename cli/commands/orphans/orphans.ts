@@ -2,6 +2,7 @@ import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import { EventBridgeDestination } from '../../../lib/destination/event-bridge-destination.js'
 import type { EventDestination, OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import { systemClock } from '../../../lib/util/clock.js'
+import { guardAdvice } from '../../guard-advice.js'
 import { CliError, errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
@@ -69,11 +70,11 @@ export function sendOrphans(run: OrphanRun): Operation<SendPlan, OrphanResult> {
       )
       return { orphans, bus, planned }
     },
-    apply: async ({ bus, planned }, { isInterrupted }) => {
+    apply: async ({ bus, planned }, { isInterrupted, note }) => {
       const done: Orphan[] = []
       const failed: Failure[] = []
       for (const { orphan, event } of planned) {
-        const errorCode = isInterrupted() ? 'Interrupted' : await sendOrphan(bus, event)
+        const errorCode = isInterrupted() ? 'Interrupted' : await sendOrphan(bus, event, note)
         if (errorCode === undefined) done.push(orphan)
         else failed.push({ eventId: orphan.identity.eventId, errorCode })
       }
@@ -139,9 +140,17 @@ async function outboxBus(clients: AwsClients, outbox: OutboxResources): Promise<
 }
 
 /** @returns the error code, or undefined when EventBridge accepted the event */
-async function sendOrphan(bus: EventDestination, event: OutgoingEvent): Promise<string | undefined> {
+async function sendOrphan(
+  bus: EventDestination,
+  event: OutgoingEvent,
+  note: (line: string) => void,
+): Promise<string | undefined> {
   const result = await bus.send([event])
-  if (result.kind !== 'answered') return result.error.code
+  if (result.kind !== 'answered') {
+    const advice = guardAdvice(result.error.message)
+    if (advice !== undefined) note(`The bus denied an event: ${advice}`)
+    return result.error.code
+  }
   const [entry] = result.entries
   return entry?.kind === 'accepted' ? undefined : (entry?.error.code ?? 'NoAnswer')
 }

@@ -6,6 +6,7 @@ import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge
 import { S3Client } from '@aws-sdk/client-s3'
 import { DeleteCommand, GetCommand, PutCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
+import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { archivedLine } from '../../../lib/archive/archived-event.js'
@@ -35,6 +36,9 @@ const setup = await setUpCliCloud(
     const dropper = addFunction(stack, 'Dropper')
     outbox.grantOperate(dropper)
     outbox.grantDrop(dropper)
+    addFunction(stack, 'Administrator').addToRolePolicy(
+      new PolicyStatement({ actions: ['*'], resources: ['*'] }),
+    )
     // The operator may not read this function's configuration, and the commands must still work.
     addFunction(stack, 'Unrelated')
   },
@@ -103,17 +107,23 @@ it('a role with only `grantOperate` can use every command', async () => {
   expect(takeover).toMatchObject({ taken: { dead: 1 }, failed: 0, isWhole: true })
 })
 
-it('a role with only `grantOperate` can send an event whose row was deleted', async () => {
-  const event = await writeBroken('orphan')
+/** A dead letter whose row was deleted, and a file with its corrected detail. */
+async function setUpOrphan(aggregateId: string) {
+  const event = await writeBroken(aggregateId)
   const { eventId } = event
   await untilSettled(cloud, async () =>
     (await readRows(setup)).some(({ sk, obShard }) => sk === eventId && String(obShard).startsWith('D#')),
   )
-  const Key = { pk: 'OUTBOX#Thing#orphan', sk: eventId }
+  const Key = { pk: `OUTBOX#Thing#${aggregateId}`, sk: eventId }
   await setup.documents.send(new DeleteCommand({ TableName: setup.tableName, Key }))
   const detail = JSON.stringify({ ...eventBridgeEvent(event).detail, data: { text: 'corrected' } })
   const file = join(folder, 'detail.json')
   await writeFile(file, detail)
+  return { eventId, detail, file }
+}
+
+it('a role with only `grantOperate` can send an event whose row was deleted', async () => {
+  const { eventId, detail, file } = await setUpOrphan('orphan')
   const onBus: string[] = []
   onTestFinished(cloud.listen({ onEvent: ({ detailText }) => void onBus.push(detailText) }))
 
@@ -271,4 +281,22 @@ describe('drop --scheduled', () => {
       expect(await drop(args)).toMatchObject({ code: 2, error: expect.stringContaining('--scheduled') })
     },
   )
+})
+
+it('an administrator whom a guard denies is told to assume a granted role', async () => {
+  await write('guarded')
+  const dead = await writeBroken('guarded-dead')
+  const { eventId, file } = await setUpOrphan('guarded-orphan')
+  await signIn(cloud, 'Shop/Administrator')
+  for (const command of [
+    ['replay', '--aggregate', 'Thing/guarded', '--since', '1d'],
+    ['erase', 'Thing/guarded'],
+    ['drop', dead.eventId],
+    ['orphans', 'send', eventId, '--detail', file],
+  ]) {
+    const { code, out, error } = await runCli([...command, '--yes', ...flags])
+    expect.soft(code, command[0]).toBe(1)
+    expect.soft(out + error).toMatch(/the outbox's guard, assume a role/)
+    expect.soft(out + error).not.toContain('add the permission')
+  }
 })

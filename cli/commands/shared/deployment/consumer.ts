@@ -5,6 +5,7 @@ import { inboxTable } from '../../../../lib/consumer/setup/read-environment.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
+import { guardAdvice } from '../../../guard-advice.js'
 import { CliError, deniedAction, deniedKey, errorLine, isDenied } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -183,5 +184,6 @@ export function explainReadError(
   const key = deniedKey(error)
   if (key !== undefined) return `you lack permission for ${key.what}: ${key.fix}`
   const action = deniedAction(error)
-  return `you lack permission${action === undefined ? '' : ` for ${action}`}: deploy \`${grant}(role)\``
+  const advice = guardAdvice(String(error)) ?? `deploy \`${grant}(role)\``
+  return `you lack permission${action === undefined ? '' : ` for ${action}`}: ${advice}`
 }
