@@ -66,6 +66,20 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/outbox/reads.serial-order.int.test.ts',
   },
   {
+    without: 'a new revision in the update of a read item',
+    file: 'lib/outbox/read-guard.ts',
+    text: 'placeholders.name(REVISION)',
+    instead: "placeholders.name('other')",
+    killedBy: 'test/outbox/reads.int.test.ts',
+  },
+  {
+    without: 'guarding the absent attributes that an update names',
+    file: 'lib/outbox/read-guard.ts',
+    text: 'namedAttributes(Update)',
+    instead: '[]',
+    killedBy: 'test/outbox/reads.int.test.ts',
+  },
+  {
     without: 'sending the put of a read item as an update',
     file: 'lib/outbox/read-guard.ts',
     text: 'const item = Put.Item ?? {}',

@@ -115,8 +115,81 @@ describe('a put of an item that was read', () => {
   })
 })
 
+describe('an update of an item that was read', () => {
+  const before = { n: 1, asset: 1, tags: new Set(['a', 'b']), info: { likes: 1 } }
+  const NAMES = { '#set': 'n', '#l': 'likes', '#ob0': 'a.b' }
+  const VALUES = { ':set': 5, ':tags': new Set(['a']), ':likes': 7 }
+
+  /** Reads the item and updates it, with the placeholders that the expression uses. */
+  function update({ outbox }: App, UpdateExpression: string, meanwhile?: () => unknown) {
+    const used = (all: object) => {
+      const entries = Object.entries(all).filter(([name]) => UpdateExpression.includes(name))
+      return entries.length > 0 ? Object.fromEntries(entries) : undefined
+    }
+    return outbox.transact(async (tx) => {
+      await tx.get({ Key })
+      tx.update({
+        Key,
+        UpdateExpression,
+        ExpressionAttributeNames: used(NAMES),
+        ExpressionAttributeValues: used(VALUES),
+      })
+      await meanwhile?.()
+    })
+  }
+
+  it.each([
+    ['SET n = n + :set', { n: 6 }],
+    ['set#set=:set', { n: 5 }],
+    ['ADD #set :set', { n: 6 }],
+    ['ADD set_at :set', { set_at: 5 }],
+    ['REMOVE asset', { asset: undefined }],
+    ['DELETE tags :tags', { tags: new Set(['b']) }],
+    ['ADD #set :set\nSet\t#ob0 = :likes REMOVE asset', { n: 6, 'a.b': 7, asset: undefined }],
+  ])('applies %j, and adds a revision', async (expression, change) => {
+    const app = await setUp(before)
+    await update(app, expression)
+    expect(await app.stored(Key)).toEqual({ ...Key, ...before, ...change, obRevision })
+  })
+
+  it.each(['SET likes = :set', 'REMOVE asset,#l', 'ADD likes :set', 'SET n = if_not_exists(#l, :set)'])(
+    '`%s` conflicts with a writer that has just added `likes`',
+    async (expression) => {
+      const app = await setUp(before)
+      await expect(update(app, expression, () => app.add(Key, 'likes'))).rejects.toMatchObject({
+        code: 'CONFLICT',
+      })
+    },
+  )
+
+  it.each(['SET n = :likes', 'SET info.likes = :set', 'REMOVE info.#l'])(
+    '`%s` commits beside that writer, and keeps `likes`',
+    async (expression) => {
+      const app = await setUp(before)
+      await update(app, expression, () => app.add(Key, 'likes'))
+      expect(await app.stored(Key)).toMatchObject({ likes: 1, obRevision })
+    },
+  )
+
+  it('can remove 100 attributes', async () => {
+    const app = await setUp(wide(100))
+    await update(app, `REMOVE ${Object.keys(wide(100))}`)
+    expect(await app.stored(Key)).toEqual({ ...Key, obRevision })
+  })
+
+  it('keeps a condition of your own', async () => {
+    const { outbox } = await setUp()
+    const writing = outbox.transact(async (tx) => {
+      await tx.get({ Key })
+      tx.update({ Key, UpdateExpression: 'REMOVE n', ConditionExpression: 'attribute_exists(paid)' })
+    })
+    await expect(writing).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
+  })
+})
+
 describe.each<[string, (tx: Transaction) => void, number]>([
   ['puts', (tx) => tx.put({ Item: Key }), 0],
+  ['updates', (tx) => tx.update({ Key, UpdateExpression: 'REMOVE iban' }), 0],
   ['deletes', (tx) => tx.delete({ Key }), 0],
   ['checks', (tx) => tx.check({ Key, ConditionExpression: 'attribute_not_exists(cancelled)' }), 0],
   ['only reads', (tx) => tx.put({ Item: other }), 1],
@@ -128,6 +201,14 @@ describe.each<[string, (tx: Transaction) => void, number]>([
       'a new attribute from `tx.get`',
       ({ outbox }) =>
         outbox.transact(async (tx) => tx.put({ Item: { ...(await tx.get({ Key })), paid: true } })),
+    ],
+    [
+      'a new attribute from an update after `tx.get`',
+      ({ outbox }) =>
+        outbox.transact(async (tx) => {
+          await tx.get({ Key })
+          tx.update({ Key, UpdateExpression: 'SET paid = n' })
+        }),
     ],
   ])('writes nothing after %s, and its error has no data', async (_, change) => {
     const app = await setUp({ n: 1, iban: 'DE-secret' })

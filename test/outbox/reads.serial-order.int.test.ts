@@ -68,7 +68,12 @@ const PLAIN_WRITES = {
 const kindsOf = <Kind extends string>(all: Record<Kind, unknown>) => Object.keys(all) as Kind[]
 const anyNames = fc.constantFrom(['a', 'b'], ['b', 'a'])
 const anyCallback = (kinds: (keyof typeof CALLBACKS)[], names: fc.Arbitrary<readonly string[]>) =>
-  fc.record({ kind: fc.constantFrom(...kinds), names, via: fc.constantFrom('transact', 'key', 'event') })
+  fc.record({
+    kind: fc.constantFrom(...kinds),
+    names,
+    via: fc.constantFrom('transact', 'key', 'event'),
+    write: fc.constantFrom('put', 'update'),
+  })
 const anyWrite = (kinds: (keyof typeof PLAIN_WRITES)[]) =>
   fc.record({ kind: fc.constantFrom(...kinds), names: anyNames })
 const anyItem = fc.constantFrom({ n: 1 }, { n: 2 }, { n: 3 }, null)
@@ -90,11 +95,31 @@ type History = typeof anyHistory extends fc.Arbitrary<infer Value> ? Value : nev
 const read = (tx: Transaction, names: readonly string[]) =>
   Promise.all(names.map(async (name) => (await tx.get<Account>({ Key: keyOf(name) })) ?? null))
 
-async function runCallback(tx: Transaction, { names, decide }: Committed, id: string): Promise<string> {
+/** An update that names only what differs. It always changes `n` with an ADD, so it may have no SET clause. */
+function updateOf(before: Account | null | undefined, { n, ...after }: Account) {
+  const { paid, cancelled } = { ...before }
+  const flags = Object.entries({ paid, cancelled })
+  const set = flags.filter(([name, was]) => !was && name in after).map(([name]) => `${name} = :yes`)
+  const removed = flags.filter(([name, was]) => was && !(name in after)).map(([name]) => name)
+  const clauses = Object.entries({ ADD: ['n :by'], SET: set, REMOVE: removed })
+  return {
+    UpdateExpression: clauses
+      .flatMap(([clause, parts]) => (parts.length > 0 ? `${clause} ${parts}` : []))
+      .join(' '),
+    ExpressionAttributeValues: { ':by': n - (before?.n ?? 0), ...(set.length > 0 && { ':yes': true }) },
+  }
+}
+
+async function runCallback(
+  tx: Transaction,
+  { names, decide, write }: Committed & { write: 'put' | 'update' },
+  id: string,
+): Promise<string> {
   const items = await read(tx, names)
   for (const [place, item] of decide(...items).entries()) {
     const Key = keyOf(names[place])
     if (item === null) tx.delete({ Key })
+    else if (write === 'update') tx.update({ Key, ...updateOf(items[place], item) })
     else tx.put({ Item: { ...Key, ...item } })
   }
   tx.update({
@@ -112,9 +137,9 @@ function expectLostResponse(error: unknown): undefined {
 
 /** A request with an idempotency key is sent twice, and so is the batch of all events. */
 async function runCallbacks(app: App, callbacks: History['callbacks']): Promise<Committed[]> {
-  const operations = callbacks.map(({ kind, names, via }) => {
+  const operations = callbacks.map(({ kind, names, via, write }) => {
     const decide: Decide = CALLBACKS[kind]
-    return { names: names.slice(0, decide.length), decide, via, event: newEvent() }
+    return { names: names.slice(0, decide.length), decide, via, write, event: newEvent() }
   })
   const batch = operations.filter(({ via }) => via === 'event').map(({ event }) => event)
   const handle = async ({ eventId }: { eventId: string }, tx: Transaction) => {

@@ -62,10 +62,15 @@ it.each<[string, (tx: Transaction) => unknown, string, RegExp]>([
     /Read the item first/,
   ],
   [
-    'an update of a read item',
-    afterRead((tx) => tx.update({ Key, UpdateExpression: 'REMOVE n' })),
-    'INVALID_CONFIGURATION',
-    /tx.put/,
+    'an update that names 101 attributes',
+    afterRead((tx) =>
+      tx.update({
+        Key,
+        UpdateExpression: `SET ${keys(101).map(({ sk }) => `a${sk}[0].b = if_not_exists (a0, :v)`)}`,
+      }),
+    ),
+    'TRANSACTION_TOO_LARGE',
+    /101 attributes/,
   ],
   [
     'a missing `await`',
@@ -209,6 +214,35 @@ it.each([
 ])('a read with %j and a put of its key with %j give %i warnings', async (read, put, count) => {
   await setUp({}).outbox.transact(async (tx) => tx.put({ ...put, Item: await tx.get({ ...read, Key }) }))
   expect(warnings()).toEqual(Array(count).fill(expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE.*`stock`/)))
+})
+
+it('an update that lacks the `TableName` of its read gives a warning', async () => {
+  await setUp({}).outbox.transact(async (tx) => {
+    await tx.get({ TableName: 'stock', Key })
+    tx.update({ Key, UpdateExpression: 'REMOVE n' })
+  })
+  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE/)])
+})
+
+it.each<[string, number, (tx: Transaction) => unknown]>([
+  ['a put', 1, (tx) => tx.put({ Item: Key })],
+  ['an update', 1, (tx) => tx.update({ Key, UpdateExpression: 'REMOVE n' })],
+  ['a deletion', 1, (tx) => tx.delete({ Key })],
+  [
+    'a put with a condition',
+    0,
+    (tx) => tx.put({ Item: Key, ConditionExpression: 'attribute_not_exists(pk)' }),
+  ],
+  ['a put of another item', 0, (tx) => tx.put({ Item: { ...Key, pk: 'b' } })],
+  ['a successful read and a put', 0, afterRead((tx) => tx.put({ Item: Key }))],
+])("after a read's error was caught, %s commits with %i warnings", async (_, count, write) => {
+  const { outbox, dynamodb, sent } = setUp()
+  dynamodb.on(GetItemCommand).rejectsOnce('Throttled').resolves({})
+  await outbox.transact((tx) => tx.get({ Key }).catch(() => write(tx)))
+  expect(sent()).toHaveLength(1)
+  expect(warnings()).toEqual(
+    Array(count).fill(expect.stringMatching(/^OUTBOX_WRITE_AFTER_FAILED_READ.*`orders`/)),
+  )
 })
 
 it("a conflict on an item that was only read does not blame one of the caller's actions", async () => {

@@ -84,6 +84,14 @@ describe('the recorder does not guess', () => {
     await expect(reading).rejects.toMatchObject({ details: { path: 'Key.sk' } })
   })
 
+  it('the result of an update of a read item, which it records as it was written', async () => {
+    const { outbox, writes } = recordOutbox({ items: [mugs] })
+    const Update = { Key, UpdateExpression: 'REMOVE colour' }
+    await outbox.transact((tx) => tx.get({ Key }).then(() => tx.update(Update)))
+    expect(writes).toMatchObject([{ Update }])
+    await expect(outbox.transact(take)).rejects.toThrow(/after a `tx.update`/)
+  })
+
   it('the result of an update', async () => {
     const { outbox } = recordOutbox({ items: [mugs] })
     await outbox.transact((tx) => tx.update({ Key, UpdateExpression: 'REMOVE colour' }))

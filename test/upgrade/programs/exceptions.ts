@@ -192,4 +192,9 @@ export const EXCEPTIONS: readonly Exception[] = [
       ['consumer/settle/drain.int', "'detail-type': 'OrderPacked' }", "'detail-type': 'OrderPacked', detail: { ...original.detail, parcel: 'p' } }"],
     ],
   },
+  {
+    why: 'An update of a read item was refused, and the put that the error advised left derived index keys stale. This test now gets two updates of one item.',
+    releases: ['0.9.0'],
+    edits: [['outbox/reads.unit', /(tx\.update\(.+\))\),\n.+'INVALID_CONFIGURATION',\n.+/, "[$1, $1]), 'DUPLICATE_KEY', /Merge them/,"]],
+  },
 ]
