@@ -1,2 +1,3 @@
 export { TransactionalOutbox } from 'serverless-outbox/cdk'
+export { outbox } from './consumers.js'
 export { topic } from './operations.js'
