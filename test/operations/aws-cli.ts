@@ -61,6 +61,7 @@ const STRING = 0
 const NUMBER = 1
 const BOOLEAN = 2
 const TIMESTAMPS: ReadonlySet<unknown> = new Set([4, 5, 6, 7])
+const BLOBS: ReadonlySet<unknown> = new Set([21, 42])
 const LIST = 64
 const MAP = 128
 
@@ -102,8 +103,14 @@ function membersOf(schema: unknown): readonly Member[] {
     throw new Error(`Expected the SDK's model of an operation, got ${JSON.stringify(schema)}`)
   return names.map((name: string, index) => {
     const typed: unknown = types[index]
-    return { name, flag: flagOf(name), type: Array.isArray(typed) ? typed[0] : typed }
+    return { name, flag: flagOf(name), type: simpleType(Array.isArray(typed) ? typed[0] : typed) }
   })
+}
+
+/** A simple type with traits, such as a sensitive blob, has a schema of its own that ends with the type's code. */
+function simpleType(type: unknown): unknown {
+  const schema: unknown = typeof type === 'function' ? type() : type
+  return Array.isArray(schema) && schema[0] === 0 ? schema.at(-1) : type
 }
 
 /** Turns `QueueUrl` into `--queue-url`, and `UUID` into `--uuid`. */
@@ -118,11 +125,12 @@ function negate(flag: string): string {
 function parseValue(type: unknown, words: readonly string[], isOn: boolean): unknown {
   const [word = ''] = words
   if (type === BOOLEAN) return isOn
+  if (type === STRING || BLOBS.has(type)) return word
   if (/^[[{]/.test(word)) return JSON.parse(word)
   if (typeof type === 'number' && type >= LIST && type < MAP) return words
   if (type === NUMBER) return Number(word)
   if (TIMESTAMPS.has(type)) return new Date(word)
-  return type === STRING ? word : parseShorthand(word)
+  return parseShorthand(word)
 }
 
 /** https://docs.aws.amazon.com/cli/latest/userguide/cli-usage-shorthand.html */
@@ -154,12 +162,15 @@ export function tailLog(
     .find(({ logicalId: candidate }) => candidate.slice(0, -8) === logicalId.replace(/Logs[0-9A-F]{8}$/, ''))
   const name = found?.ref ?? group
   const lines = cloud.logLines(name).slice(before.get(name))
-  const [since, hour, flag, pattern = ''] = flags
-  if (since !== '--since' || hour !== '1h') throw new Error(`Expected --since 1h, got ${flags.join(' ')}`)
+  const [since, age = '', flag, pattern = ''] = flags
+  if (since !== '--since' || !/^\d+[hd]$/.test(age))
+    throw new Error(`Expected --since with hours or days, got ${flags.join(' ')}`)
   if (flag === undefined) return lines.join('\n')
+  if (flag !== '--filter-pattern') throw new Error(`Expected --filter-pattern, got ${flag}`)
+  const [, phrase] = /^"([^"]+)"$/.exec(pattern) ?? []
+  if (phrase !== undefined) return lines.filter((line) => line.includes(phrase)).join('\n')
   const [, key = '', wanted] = FILTER_PATTERN.exec(pattern) ?? []
-  if (flag !== '--filter-pattern' || wanted === undefined)
-    throw new Error(`Expected --filter-pattern '{ $.key = "value" }', got ${flags.join(' ')}`)
+  if (wanted === undefined) throw new Error(`Expected '"phrase"' or '{ $.key = "value" }', got ${pattern}`)
   return lines.filter((line) => isMatch(logField(line, key), wanted)).join('\n')
 }
 

@@ -38,6 +38,15 @@ export const CONSUMERS = ['consumer-stalled', 'consumer-failing', 'consumer-new-
 
 export const CONNECTIONS = ['Reconnect a consumer', 'Send missed events'] as const
 
+export const SERVICE_ALARMS = [
+  'consumer-crashing',
+  'keeper-failing',
+  'verify-failing',
+  'events-missing',
+] as const
+
+export const SERVICE_PROCEDURES = ['Follow a request across services', 'Stop a loop'] as const
+
 export const PROCEDURES = [
   'Pause and resume delivery',
   'Pause and resume a consumer',

@@ -12,12 +12,13 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { beforeEach, expect, vi } from 'vitest'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
+import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
-import { runAwsCli, type Stubs } from './aws-cli.js'
+import { runAwsCli } from './aws-cli.js'
 import { PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
-import { copyTable } from './set-up-restore.js'
+import { restoreStubs } from './set-up-restore.js'
 import { testSections } from './test-sections.js'
 
 // Each test simulates many minutes.
@@ -31,6 +32,7 @@ const overrides: [string, string, unknown][] = []
 let mappingId: string | undefined
 const setup = await setUpRunbook({
   addToStack: (stack) => {
+    handlerFunction(stack, 'Writer')
     const mapping = stack.node.findChild('Outbox').node.findChild('RelayMapping').node
       .defaultChild as CfnResource
     if (mappingId !== undefined) mapping.overrideLogicalId(mappingId)
@@ -51,6 +53,7 @@ function deployWith(path: string, property: string, value: unknown): Promise<voi
   return setup.deploy({})
 }
 
+const tableArn = (name: string) => `arn:aws:dynamodb:${cloud.region}:${cloud.accountId}:table/${name}`
 const statusOf = async (event: OutboxEvent) => (await setup.rowOf(event))?.['obStatus']
 
 const purgeRelayFailures = () =>
@@ -128,6 +131,13 @@ testSections(setup, PROCEDURES, {
     expect(await statusOf(young)).toBe('PUBLISHED')
     await cloud.clock.advance('14m')
     expect(await statusOf(givenUp)).toBe('PUBLISHED')
+
+    await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --no-enabled')
+    const swept = await writeOne('without the relay')
+    await cloud.clock.advance('10m')
+    expect(await statusOf(swept)).toBe('PUBLISHED')
+    await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --enabled')
+    await cloud.clock.advance('1m')
     await purgeRelayFailures()
   },
 
@@ -188,15 +198,22 @@ testSections(setup, PROCEDURES, {
   },
 
   'Restore from a backup': async (step) => {
-    // The outage keeps the row pending at the restore point.
-    cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'unavailable' })
+    const stopped = { names: { consumer: 'Idle', writer: cloud.physicalId('Shop/Writer') } }
+    await step(
+      'aws lambda put-function-concurrency --function-name <writer> --reserved-concurrent-executions 0',
+      stopped,
+    )
+    await step('outbox pause --stack <stack> --consumer <consumer>', stopped)
+    await step('outbox pause --stack <stack>')
     const event = await writeOne('at the restore point')
     const names = {
       'new table': 'Restored',
+      'table ARN': tableArn(tableName),
+      'new table ARN': tableArn('Restored'),
       'TTL attribute': 'expiresAt',
       time: new Date(cloud.clock.now()).toISOString(),
     }
-    const stubs = restoreStubs()
+    const stubs = restoreStubs(documents, tableName)
     await step(
       'aws dynamodb restore-table-to-point-in-time --source-table-name <table> --target-table-name <new table> --restore-date-time <time>',
       { names, stubs },
@@ -222,10 +239,20 @@ testSections(setup, PROCEDURES, {
       'aws dynamodb update-continuous-backups --table-name <new table> --point-in-time-recovery-specification PointInTimeRecoveryEnabled=true',
       { names, stubs },
     )
+    await step(
+      'aws dynamodb get-resource-policy --resource-arn <table ARN> --query Policy --output text > policy.json',
+      { names, stubs },
+    )
+    await step(
+      'aws dynamodb put-resource-policy --resource-arn <new table ARN> --policy file://policy.json',
+      { names, stubs },
+    )
     const remaining = await problems()
     expect(remaining).toContain('mapping source')
     expect(remaining).not.toContain('time to live')
-    cloud.faults.clear()
+    await step('outbox resume --stack <stack>')
+    await step('outbox resume --stack <stack> --consumer <consumer>', stopped)
+    await step('aws lambda delete-function-concurrency --function-name <writer>', stopped)
     await cloud.clock.advance('20m')
     expect(timesSent(event)).toBe(1)
 
@@ -354,7 +381,7 @@ function timesSent(event: OutboxEvent): number {
 /** Gives the sweeper the settings and permissions that a deployment with this table would. */
 async function pointSweeperAt(table: string): Promise<void> {
   const FunctionName = cloud.physicalId(SWEEPER)
-  const arn = `arn:aws:dynamodb:${cloud.region}:${cloud.accountId}:table/${table}`
+  const arn = tableArn(table)
   cloud.policies.addToRole(cloud.physicalId(`${SWEEPER}Role`), [
     { Effect: 'Allow', Action: 'dynamodb:*', Resource: [arn, `${arn}/index/*`] },
   ])
@@ -385,25 +412,4 @@ async function writeScheduled(text: string): Promise<OutboxEvent> {
   const event = thingHappened.create({ aggregateId: text, data: { text }, availableAt })
   await outbox.transact((tx) => tx.publish(event))
   return event
-}
-
-/** The local cloud has no backups. Like AWS, these stubs restore the data, keys and indexes, but no stream or TTL. */
-function restoreStubs(): Stubs {
-  return {
-    'dynamodb restore-table-to-point-in-time': async ({
-      SourceTableName,
-      TargetTableName,
-      RestoreDateTime,
-    }) => {
-      expect(SourceTableName).toBe(tableName)
-      expect(RestoreDateTime).toBeInstanceOf(Date)
-      await copyTable(documents, tableName, String(TargetTableName))
-    },
-    'dynamodb update-continuous-backups': async ({ TableName, PointInTimeRecoverySpecification: wanted }) => {
-      expect({ TableName, wanted }).toEqual({
-        TableName: 'Restored',
-        wanted: { PointInTimeRecoveryEnabled: true },
-      })
-    },
-  }
 }

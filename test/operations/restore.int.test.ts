@@ -69,16 +69,19 @@ async function readEffects(consumer: string): Promise<number[]> {
 it("the runbook brings back what the restore of a consumer's table undid, and repeats no outside effect", async () => {
   const oldTable = cloud.physicalId('Shop/Shipments')
   const { commands = [] } = readRunbook().find(({ heading }) => heading === AFTER_A_RESTORE) ?? {}
-  const [recover = '', replay = '', verify = '', ...others] = commands.toSorted().map((command) =>
-    command
-      .replace(/^outbox | --stack <stack>/g, '')
-      .replace('<table>', oldTable)
-      .replace('<time>', '1d'),
-  )
+  const [recover = '', replay = '', resume = '', verify = '', ...others] = commands
+    .toSorted()
+    .map((command) =>
+      command
+        .replace(/^outbox | --stack <stack>/g, '')
+        .replace('<table>', oldTable)
+        .replace('<time>', '1d'),
+    )
   expect(others).toEqual([])
   await place(1, 2)
   inboxTable = await restore(oldTable, 'Shipments2')
   await place(3, 4, 5)
+  await run('pause --consumer Shipping')
   await cloud.deploy(synth({ inboxTable }))
   await cloud.clock.advance('1m')
 
@@ -89,6 +92,7 @@ it("the runbook brings back what the restore of a consumer's table undid, and re
 
   await run(recover.replaceAll('<consumer>', 'Mail'))
   await run(replay.replace('<consumer>', 'Shipping'))
+  await run(resume.replace('<consumer>', 'Shipping'))
   await cloud.clock.advance('1m')
   expect(await readEffects('Shipping')).toEqual([1, 2, 3, 4, 5])
   // The other three mails are noted in the old table.

@@ -10,12 +10,14 @@ import {
   DEAD_LETTERS,
   DELIVERY,
   PROCEDURES,
+  SERVICE_ALARMS,
+  SERVICE_PROCEDURES,
   SWEEPS,
 } from './headings.js'
 
 const sections = readRunbook()
 const template = setUpMonitoredStack(
-  (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
+  (stack) => ({ archive: true, verify: { hourly: true }, encryptionKey: new Key(stack, 'Key') }),
   {
     env: { region: 'eu-west-1' },
   },
@@ -33,6 +35,8 @@ const tested: readonly string[] = [
   ...DEAD_LETTERS,
   ...CONSUMERS,
   ...CONNECTIONS,
+  ...SERVICE_ALARMS,
+  ...SERVICE_PROCEDURES,
   ...PROCEDURES,
   AFTER_A_RESTORE,
 ]
@@ -43,10 +47,7 @@ it('each runbook section that has commands belongs to exactly one integration te
 })
 
 it('each alarm has an integration test that raises it', () => {
-  // test/monitoring/retry-alarms.int.test.ts raises these.
-  const retryAlarms = ['consumer-crashing', 'keeper-failing']
-  const raised = [...tested, ...retryAlarms]
-  expect([...alarmsOf(template).keys()].filter((alarm) => !raised.includes(alarm))).toEqual([])
+  expect([...alarmsOf(template).keys()].filter((alarm) => !tested.includes(alarm))).toEqual([])
 })
 
 it('each procedure has the parts When, Steps, It worked when and Side effects', () => {
@@ -54,7 +55,7 @@ it('each procedure has the parts When, Steps, It worked when and Side effects', 
     ({ chapter, heading }) => chapter === 'Procedures' && heading !== chapter,
   )
   expect(procedures.map(({ heading }) => heading).sort()).toEqual(
-    [...CONNECTIONS, ...PROCEDURES, AFTER_A_RESTORE].sort(),
+    [...SERVICE_PROCEDURES, ...CONNECTIONS, ...PROCEDURES, AFTER_A_RESTORE].sort(),
   )
   for (const { heading, text } of procedures)
     expect([heading, ...[...text.matchAll(/^- \*\*(.+?):\*\* /gm)].map(([, label]) => label)]).toEqual([
@@ -106,6 +107,15 @@ describe('the runbook', () => {
     expect(fields.length).toBeGreaterThan(5)
     // The logger adds `level` itself.
     expect(fields.filter((key) => !['level', ...LOG_KEYS].includes(key ?? ''))).toEqual([])
+  })
+
+  it("can copy the table's policy unchanged to a restored table, because no statement names the table", () => {
+    const [table] = Object.entries(template.findResources('AWS::DynamoDB::GlobalTable')).filter(([id]) =>
+      id.startsWith('OutboxTable'),
+    )
+    const statements: { Resource: unknown }[] =
+      table?.[1]['Properties'].Replicas[0].ResourcePolicy.PolicyDocument.Statement
+    expect(new Set(statements.map(({ Resource }) => Resource))).toEqual(new Set(['*']))
   })
 
   it('lists exactly the resources that are retained when an outbox is removed', () => {

@@ -9,9 +9,10 @@ import type { IRole } from 'aws-cdk-lib/aws-iam'
 import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
-import { afterAll } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import { addFunction } from '../../cli/test/commands/set-up.js'
 import { type ConsumerSpec, definitionOf } from '../docs/procedures/definitions.js'
+import type { Stubs } from './aws-cli.js'
 
 /** Like a restore, this copies the keys, indexes and items, but not the stream or the TTL setting. */
 export async function copyTable(
@@ -35,6 +36,35 @@ export async function copyTable(
   )
   const { Items = [] } = await documents.send(new ScanCommand({ TableName: from }))
   for (const Item of Items) await documents.send(new PutCommand({ TableName, Item }))
+}
+
+/** The local cloud has no backups, and no API for a table's policy. These stubs check the commands' input, and copy the table. */
+export function restoreStubs(documents: DynamoDBDocumentClient, tableName: string): Stubs {
+  const Policy = '{"Statement":[]}'
+  return {
+    'dynamodb restore-table-to-point-in-time': async ({
+      SourceTableName,
+      TargetTableName,
+      RestoreDateTime,
+    }) => {
+      expect(SourceTableName).toBe(tableName)
+      expect(RestoreDateTime).toBeInstanceOf(Date)
+      await copyTable(documents, tableName, String(TargetTableName))
+    },
+    'dynamodb get-resource-policy': async ({ ResourceArn }) => {
+      expect(ResourceArn).toContain(`:table/${tableName}`)
+      return { Policy }
+    },
+    'dynamodb put-resource-policy': async (input) => {
+      expect(input).toEqual({ ResourceArn: expect.stringContaining(':table/Restored'), Policy })
+    },
+    'dynamodb update-continuous-backups': async ({ TableName, PointInTimeRecoverySpecification: wanted }) => {
+      expect({ TableName, wanted }).toEqual({
+        TableName: 'Restored',
+        wanted: { PointInTimeRecoveryEnabled: true },
+      })
+    },
+  }
 }
 
 interface Version {
@@ -96,6 +126,9 @@ export async function setUpApp(): Promise<(version: Version) => string> {
     outbox.grantReadWrite(writer.addEnvironment('SCHEMA_VERSION', '1'))
     const pipeline = addFunction(new Stack(app, 'Ops'), 'Pipeline')
     outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
+    Stack.of(pipeline).addStackDependency(shop)
+    // The runbook says that this grant can stay in another stack.
+    outbox.grantOnCall(addFunction(Stack.of(pipeline), 'SecondOnCall').role as IRole)
     if (grantsPause) outbox.grantPause(pipeline)
     return app.synth().directory
   }

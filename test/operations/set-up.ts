@@ -139,7 +139,7 @@ export async function setUpRunbook({
         { StateValue: 'ALARM' },
       ))
         for (const { AlarmName = '' } of MetricAlarms)
-          names.push(AlarmName.replace(/^Shop-Outbox(-\w+)?-[0-9A-F]{8}-/, ''))
+          names.push(AlarmName.replace(/^Shop-.*[0-9A-F]{8}-/, ''))
       for (const name of names) raisedAlarms.add(name)
       return names
     },

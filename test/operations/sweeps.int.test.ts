@@ -36,13 +36,23 @@ testSections(setup, SWEEPS, {
     )
     onTestFinished(stopCrashing)
     const event = await writeHandedOver('for the sweeper')
+    const removed = await writeHandedOver('removed')
     await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeper-errors')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +1\n/)
+    expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +2\n/)
     await step('aws logs tail <SweeperLogs> --since 1h')
     expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/for the sweeper')
     const names = { eventId: event.eventId }
     expect(await step('outbox show <eventId> --stack <stack>', { names })).toMatch(/\nnext +the sweeper/)
+    const lastResort = { names: { eventId: removed.eventId, Type: 'Thing', id: 'removed' } }
+    expect(await step('outbox show <eventId> --stack <stack> --json > event.json', lastResort)).toMatch(
+      /text\W+removed/,
+    )
+    await step(
+      `aws dynamodb delete-item --table-name <table> --key '{"pk":{"S":"OUTBOX#<Type>#<id>"},"sk":{"S":"<eventId>"}}'`,
+      lastResort,
+    )
+    expect(await rowOf(removed)).toBeUndefined()
     stopCrashing()
     await cloud.clock.advance('6m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })

@@ -16,7 +16,7 @@ interface StepOptions {
 }
 
 /** Fills in the placeholders of one of the section's commands, runs it, and returns its output. */
-type Step = (command: string, options?: StepOptions) => Promise<string>
+export type Step = (command: string, options?: StepOptions) => Promise<string>
 type Scenario = (step: Step) => Promise<void>
 
 /**
@@ -60,6 +60,16 @@ export function testSections<Heading extends string>(
   })
 }
 
+/** The fields that a section's query for Logs Insights reads, each expecting a value. CloudWatch adds those with an `@`. */
+export function queriedFields(heading: string): Record<string, unknown> {
+  const { text = '' } = readRunbook().find((section) => section.heading === heading) ?? {}
+  const [, query = ''] = /```text\n([^`]+)```/.exec(text) ?? []
+  const fields =
+    query.replaceAll(/"[^"]+"|@\w+|\w+\(|\b(filter|fields|stats|by|sort|desc)\b/g, '').match(/\w+/g) ?? []
+  expect(fields).toContain('aggregateId')
+  return Object.fromEntries(fields.map((field) => [field, expect.anything()]))
+}
+
 function functionsOf({ cloud }: RunbookSetup): readonly string[] {
   return cloud.resources('AWS::Lambda::Function').map(({ ref }) => ref)
 }
@@ -70,7 +80,8 @@ async function runCommand(
   { names = {}, code = 0, stubs = {} }: StepOptions,
   linesBefore: ReadonlyMap<string, number>,
 ): Promise<string> {
-  const [program, ...words] = shellWords(await fillPlaceholders(setup, command, names))
+  const [typed = '', outputFile] = (await fillPlaceholders(setup, command, names)).split(' > ')
+  const [program, ...words] = shellWords(typed).map(readIfFile)
   const result =
     program === 'outbox' ? await runOutbox(setup, words) : await runAws(setup, words, stubs, linesBefore)
   expect({ command, code: result.code, error: result.code === code ? '' : result.error }).toEqual({
@@ -78,7 +89,19 @@ async function runCommand(
     code,
     error: '',
   })
+  if (outputFile !== undefined) files.set(outputFile, result.out)
   return `${result.out}${result.error}`
+}
+
+/** What commands have redirected with `>`, by the file's name. */
+const files = new Map<string, string>()
+
+function readIfFile(word: string): string {
+  const [, name] = /^fileb?:\/\/(.+)/.exec(word) ?? []
+  if (name === undefined) return word
+  const text = files.get(name)
+  if (text === undefined) throw new Error(`Expected an earlier command to write ${name}, got none`)
+  return text
 }
 
 /** Takes its credentials from the environment, as on AWS, and confirms every prompt. */
@@ -100,9 +123,13 @@ async function runAws(
 ): Promise<CliResult> {
   if (service === 'logs' && operation === 'tail')
     return { code: 0, out: tailLog(cloud, flags, linesBefore), error: '' }
+  const [, query] = / --query (\S+) --output text$/.exec(flags.join(' ')) ?? []
   try {
-    const response = await runAwsCli(cloud, [service, operation, ...flags], stubs)
-    return { code: 0, out: JSON.stringify(response, undefined, 1), error: '' }
+    const input = query === undefined ? flags : flags.slice(0, flags.indexOf('--query'))
+    const response = await runAwsCli(cloud, [service, operation, ...input], stubs)
+    if (query === undefined) return { code: 0, out: JSON.stringify(response, undefined, 1), error: '' }
+    const found = query.split('.').reduce((value, key) => Reflect.get(Object(value), key), response)
+    return { code: 0, out: String(found), error: '' }
   } catch (error) {
     // The AWS CLI exits with 254 when a service returns an error.
     return { code: 254, out: '', error: String(error) }
