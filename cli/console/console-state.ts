@@ -7,8 +7,10 @@ import type { History } from '../commands/history/history.js'
 export interface ConsoleState {
   /** How far the local cloud's clock is ahead of the machine's, in milliseconds. */
   readonly ahead: number
-  /** The time left to advance, in milliseconds. 0 if the clock is not advancing. */
-  readonly advancing: number
+  /** Null unless the console is moving the clock. */
+  readonly move: ClockMove | null
+  /** The app has a scheduled `verify`, and a skip has switched it off. */
+  readonly isVerifyOff: boolean
   /** EventBridge is cut off. */
   readonly isCut: boolean
   /** The error from a table or queue that did not respond. Null if the state is up to date. */
@@ -25,6 +27,11 @@ export interface ConsoleState {
   readonly events: readonly EventLine[]
   /** The newest deliveries to targets that the local cloud cannot run, newest first. */
   readonly standInDeliveries: readonly DeliveryLine[]
+}
+
+export interface ClockMove {
+  readonly from: number
+  readonly to: number
 }
 
 export interface FiringAlarm {
@@ -160,8 +167,6 @@ export interface WrittenItem {
 export interface FlowEvent extends EventLine {
   /** Who committed it. Null if the console did not see that. */
   readonly writer: string | null
-  /** When a scheduled event is due. Null for all other events. */
-  readonly dueAt: number | null
   /** It reached the bus, and no rule or subscriber matched it. */
   readonly isUnmatched: boolean
   readonly consumers: readonly (HandlingLine & { readonly writes: readonly WrittenItem[] })[]
@@ -200,6 +205,8 @@ export interface EventLine {
   readonly aggregate: string
   readonly writtenAt: number | null
   readonly status: EventStatus
+  /** When a scheduled event is due. Null for all other events. */
+  readonly dueAt: number | null
   /** The row's error code. For a dead letter, it says why the event died. */
   readonly errorCode: string | null
   readonly consumers: readonly HandlingLine[]

@@ -1,12 +1,11 @@
-import { fenceTime } from '../../lib/store/row.js'
 import { parseJson } from '../../lib/util/json.js'
 import type { LocalCloud } from '../../local/cloud/index.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
 import { deathInMessage, deathText } from '../commands/shared/rows/notices.js'
 import { readItem } from '../commands/shared/rows/read-rows.js'
-import type { SelectedRow } from '../commands/shared/rows/row-summary.js'
+import { type SelectedRow, selectedRow } from '../commands/shared/rows/row-summary.js'
 import { type ShownEvent, shownEvent } from '../commands/show/show.js'
-import type { FlowEvent, OpenedEvent } from './console-state.js'
+import type { EventLine, FlowEvent, OpenedEvent } from './console-state.js'
 import { buildFlow } from './flow.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
 import { readLinks } from './watch/event-ids.js'
@@ -70,6 +69,15 @@ export class EventReader {
     }
   }
 
+  /** Reads the row from the table, because the watched copy can be a moment behind. @throws the SDK's error */
+  async readLine({ row, watched: { outbox } }: FoundEvent): Promise<EventLine> {
+    const item = await readItem(this.#options.clients, outbox, row.key)
+    const current = item && selectedRow(row.key, item)
+    return current === undefined
+      ? { ...eventLine(row, outbox.name), status: 'gone', dueAt: null }
+      : eventLine(current, outbox.name)
+  }
+
   /** Only peeks, because the page asks after each change, and a receive would hide messages from other readers. */
   async #notice({ row: { key, diedAt }, watched: { outbox } }: FoundEvent): Promise<string | null> {
     if (diedAt === undefined || outbox.deadLetterQueueUrl === undefined) return null
@@ -88,7 +96,6 @@ function flowEvent(row: SelectedRow, outbox: string, journey: Journey | undefine
   return {
     ...line,
     writer: journey?.writer ?? null,
-    dueAt: (line.status === 'scheduled' && fenceTime(row.due ?? '')) || null,
     isUnmatched: journey?.isUnmatched === true,
     consumers: line.consumers.map((handling) => ({
       ...handling,

@@ -13,20 +13,28 @@ export function useNow(ahead: number): number {
   return machine + ahead
 }
 
-const TIME = new Intl.DateTimeFormat(undefined, { timeStyle: 'medium', hourCycle: 'h23' })
-
-/** Formats a time as `15:02:11`. @param at milliseconds since the epoch */
-export function clockText(at: number): string {
-  return TIME.format(at)
-}
-
 const DATE_TIME = new Intl.DateTimeFormat(undefined, {
   dateStyle: 'medium',
   timeStyle: 'medium',
   hourCycle: 'h23',
 })
 
-/** Like `clockText`, for a time that may be days away. */
+/** Formats a time as `Mar 5, 2027, 15:02:11`. @param at milliseconds since the epoch */
 export function dateTimeText(at: number): string {
   return DATE_TIME.format(at)
+}
+
+const EXACT_TIME = new Intl.DateTimeFormat(undefined, {
+  month: 'short',
+  day: '2-digit',
+  hour: '2-digit',
+  minute: '2-digit',
+  second: '2-digit',
+  fractionalSecondDigits: 3,
+  hourCycle: 'h23',
+})
+
+/** Formats a time as `Mar 05, 15:02:11.250`. */
+export function exactTimeText(at: number): string {
+  return EXACT_TIME.format(at)
 }

@@ -1,6 +1,6 @@
 import type { JSX } from 'preact'
 import type { DeliveryLine } from '../console-state.js'
-import { clockText } from './clock.js'
+import { dateTimeText } from './clock.js'
 
 /** What topics, log groups, state machines and skipped functions would have received. */
 export function DeliveryList({ lines }: { readonly lines: readonly DeliveryLine[] }): JSX.Element {
@@ -10,7 +10,7 @@ export function DeliveryList({ lines }: { readonly lines: readonly DeliveryLine[
       {lines.map(({ number, at, target, type, input }) => (
         <details key={number}>
           <summary>
-            <span class="time">{clockText(at)}</span> {type ?? 'Custom input'} to {target}
+            <span class="time">{dateTimeText(at)}</span> {type ?? 'Custom input'} to {target}
           </summary>
           <pre>{input}</pre>
         </details>

@@ -2,6 +2,8 @@ import type { ComponentChildren, JSX, TargetedMouseEvent } from 'preact'
 import { useState } from 'preact/hooks'
 import { ageText } from '../../commands/text.js'
 import type { EventLine } from '../console-state.js'
+import type { Act } from './action-button.js'
+import { DueTime } from './clock-controls.js'
 import { ConsumerLabel, isInTrouble, StatusLabel } from './labels.js'
 
 export interface EventListProps {
@@ -9,12 +11,13 @@ export interface EventListProps {
   readonly now: number
   readonly openedId: string | undefined
   readonly open: (eventId: string) => void
+  readonly run: Act
   /** Shown beside the heading. */
   readonly children: ComponentChildren
 }
 
 /** The newest events. The list can be paused, because not everyone can read moving content. */
-export function EventList({ lines, now, openedId, open, children }: EventListProps): JSX.Element {
+export function EventList({ lines, now, openedId, open, run, children }: EventListProps): JSX.Element {
   const [held, setHeld] = useState<readonly EventLine[]>()
   const shown = held ?? lines
   return (
@@ -46,35 +49,8 @@ export function EventList({ lines, now, openedId, open, children }: EventListPro
             </tr>
           </thead>
           <tbody>
-            {shown.map(({ eventId, type, aggregate, status, errorCode, consumers, writtenAt }) => (
-              // Keyboard users open the event with the button on its name.
-              <tr key={eventId} class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
-                <th scope="row">
-                  <button
-                    type="button"
-                    class="link"
-                    aria-expanded={eventId === openedId}
-                    onClick={() => open(eventId)}
-                  >
-                    {type}
-                  </button>
-                </th>
-                <td class="aggregate" title={aggregate}>
-                  {aggregate}
-                </td>
-                <td class="outcome-of">
-                  <StatusLabel line={{ status, errorCode }} />
-                </td>
-                <td class="consumers">
-                  {consumers.map((handling) => (
-                    <ConsumerLabel key={handling.consumer} handling={handling} />
-                  ))}
-                  <p class="problem">{consumers.find(isInTrouble)?.note}</p>
-                </td>
-                <td class="age">
-                  {writtenAt === null ? '' : ageText(Math.max(0, Math.round((now - writtenAt) / 1_000)))}
-                </td>
-              </tr>
+            {shown.map((line) => (
+              <Row key={line.eventId} line={line} now={now} openedId={openedId} open={open} run={run} />
             ))}
           </tbody>
         </table>
@@ -83,10 +59,42 @@ export function EventList({ lines, now, openedId, open, children }: EventListPro
   )
 }
 
+type RowProps = Omit<EventListProps, 'lines' | 'children'> & { readonly line: EventLine }
+
+function Row({ line, now, openedId, open, run }: RowProps): JSX.Element {
+  const { eventId, type, aggregate, consumers, writtenAt } = line
+  return (
+    // Keyboard users open the event with the button on its name.
+    <tr class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
+      <th scope="row">
+        <button type="button" class="link" aria-expanded={eventId === openedId} onClick={() => open(eventId)}>
+          {type}
+        </button>
+      </th>
+      <td class="aggregate" title={aggregate}>
+        {aggregate}
+      </td>
+      <td class="outcome-of">
+        <StatusLabel line={line} />
+      </td>
+      <td class="consumers">
+        <DueTime line={line} run={run} />
+        {consumers.map((handling) => (
+          <ConsumerLabel key={handling.consumer} handling={handling} />
+        ))}
+        <p class="problem">{consumers.find(isInTrouble)?.note}</p>
+      </td>
+      <td class="age">
+        {writtenAt === null ? '' : ageText(Math.max(0, Math.round((now - writtenAt) / 1_000)))}
+      </td>
+    </tr>
+  )
+}
+
 /** A click anywhere in a row acts like a click on its name, which gets the focus back later. Selecting text does not. */
 function openByName({ currentTarget, target }: TargetedMouseEvent<HTMLElement>): void {
   const name = currentTarget.querySelector('button')
-  if (name === null || name === target || getSelection()?.isCollapsed === false) return
+  if (name === null || target instanceof HTMLButtonElement || getSelection()?.isCollapsed === false) return
   name.focus()
   name.click()
 }

@@ -1,12 +1,14 @@
 import { Fragment, type JSX } from 'preact'
 import { plural } from '../../commands/text.js'
 import type { Flow, FlowEvent, FlowNode } from '../console-state.js'
-import { dateTimeText } from './clock.js'
+import type { Act } from './action-button.js'
+import { DueTime } from './clock-controls.js'
 import { ConsumerLabel, isInTrouble, StatusLabel, shortenUuids } from './labels.js'
 
 interface Navigation {
   readonly openedId: string
   readonly open: (eventId: string) => void
+  readonly run: Act
 }
 
 /** Shows what caused an event and what it caused, with each consumer's part. */
@@ -47,10 +49,10 @@ export function FlowTree({
 
 function Node({
   node: { event, children, omitted },
-  openedId,
-  open,
+  ...navigation
 }: Navigation & { readonly node: FlowNode }): JSX.Element {
-  const { eventId, type, aggregate, status, writer, dueAt, isUnmatched, consumers } = event
+  const { openedId, open, run } = navigation
+  const { eventId, type, aggregate, status, writer, isUnmatched, consumers } = event
   return (
     <li>
       <div class="flow-event" aria-current={eventId === openedId}>
@@ -61,7 +63,7 @@ function Node({
           <code title={aggregate}>{shortenUuids(aggregate)}</code>
           {writer !== null && <span class="note">by {writer}</span>}
           {(status !== 'published' || consumers.length === 0) && <StatusLabel line={event} />}
-          {dueAt !== null && <span class="note">for {dateTimeText(dueAt)}</span>}
+          <DueTime line={event} run={run} />
           {isUnmatched && consumers.length === 0 && <span class="note">to no consumer</span>}
         </p>
         {consumers.map((handling) => (
@@ -71,7 +73,7 @@ function Node({
       {children.length + omitted > 0 && (
         <ul>
           {children.map((child) => (
-            <Node key={child.event.eventId} node={child} openedId={openedId} open={open} />
+            <Node key={child.event.eventId} node={child} {...navigation} />
           ))}
           {omitted > 0 && <li class="note">… {plural(omitted, 'more event')}</li>}
         </ul>

@@ -3,7 +3,7 @@ import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import { printableLines } from '../../commands/text.js'
 import type { OpenedEvent } from '../console-state.js'
 import { type Act, ActionButton } from './action-button.js'
-import { clockText } from './clock.js'
+import { exactTimeText } from './clock.js'
 import { FlowTree } from './flow-tree.js'
 
 export interface OpenedEventPanelProps {
@@ -53,8 +53,8 @@ export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEven
       isOutdated = true
     }
   }, [eventId, news, reads])
-  const runAndRead: Act = async (action, input) => {
-    await run(action, input)
+  const runAndRead: Act = async (action, input, meanwhile) => {
+    await run(action, input, meanwhile)
     setReads((before) => before + 1)
   }
   return (
@@ -108,14 +108,12 @@ function Opened({
       {correlationId === null && (
         <p class="note">This event has no readable IDs, so the console cannot tell its cause.</p>
       )}
-      <FlowTree flow={flow} openedId={eventId} open={open} />
+      <FlowTree flow={flow} openedId={eventId} open={open} run={run} />
       <h3>Journey</h3>
       <ol class="journey">
         {journey.map(({ at, text, isProblem, times }, place) => (
           <li key={`${place} ${text}`} class={isProblem ? 'problem' : undefined}>
-            <time dateTime={new Date(at).toISOString()}>
-              {clockText(at)}.{String(Math.floor(at) % 1_000).padStart(3, '0')}
-            </time>
+            <time dateTime={new Date(at).toISOString()}>{exactTimeText(at)}</time>
             <span>
               {text}
               {times > 1 && ` (${times} times)`}
