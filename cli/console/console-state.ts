@@ -20,6 +20,8 @@ export interface ConsoleState {
   /** The functions and function URLs that can be invoked by hand. An action names one by its index. */
   readonly targets: readonly { readonly name: string; readonly isUrl: boolean }[]
   readonly alarms: readonly FiringAlarm[]
+  /** The errors of the app's own functions, newest first. A consumer's failing events are in its lane. */
+  readonly failures: readonly FunctionFailure[]
   readonly outboxes: readonly OutboxState[]
   readonly buses: readonly BusState[]
   readonly lanes: readonly LaneState[]
@@ -38,6 +40,18 @@ export interface FiringAlarm {
   readonly name: string
   /** The first sentence of its description, or else CloudWatch's reason. */
   readonly meaning: string
+}
+
+/** The invocations of one function that threw the same error, or gave the same 5xx answer. */
+export interface FunctionFailure {
+  /** The function's path in the CDK app. */
+  readonly name: string
+  readonly text: string
+  readonly count: number
+  /** When the last of them ended. */
+  readonly at: number
+  /** The last one's HTTP request, such as `POST /orders`. Null for any other payload. */
+  readonly request: string | null
 }
 
 export interface DeliveryLine {

@@ -5,7 +5,7 @@ import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import { ActionRefused } from '../console-state.js'
 import { cutShort } from '../cut-short.js'
-import { readErrorLine } from '../watch/log-lines.js'
+import { describeError, findLoggedError } from '../watch/log-lines.js'
 
 /**
  * A function or function URL lists its console buttons under this key in its CloudFormation metadata. `{uuid}` becomes
@@ -135,8 +135,9 @@ export class RequestSender {
     const functionArn = urls.find(({ attributes }) => attributes['FunctionUrl'] === request.url)?.ref
     let logged: string | undefined
     const unlisten = this.#cloud.listen({
-      onLogLine: ({ functionName, line }) => {
-        if (functionName === functionArn?.split(':')[6]) logged = readErrorLine(line) ?? logged
+      onInvocation: (change) => {
+        if (change.kind === 'end' && change.functionName === functionArn?.split(':')[6])
+          logged = describeError(change.errorType, change.errorMessage) || findLoggedError(change.output)
       },
     })
     const response = await sendHttpRequest(request).finally(unlisten)

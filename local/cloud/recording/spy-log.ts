@@ -106,6 +106,8 @@ export type InvocationChange =
       readonly errorMessage?: string
       /** What the function returned, as JSON text. Only listeners see it; it is not recorded. @internal */
       readonly response?: string
+      /** The end of what this invocation logged. Only listeners see it. @internal */
+      readonly output?: readonly LogWrite[]
     }
   | {
       /** An invocation was refused before it began. */
@@ -115,6 +117,12 @@ export type InvocationChange =
       /** When it was refused, in the local cloud's time. */
       readonly at: Date
     }
+
+/** What a function logged with one call, such as an error with its stack trace. @internal */
+export interface LogWrite {
+  readonly text: string
+  readonly isStderr: boolean
+}
 
 /** One value of a metric at one time. */
 export interface MetricDatum {

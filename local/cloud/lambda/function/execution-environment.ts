@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import { type WorkerEntry, workerEntry } from '../../core/worker-entry.js'
+import type { LogWrite } from '../../recording/spy-log.js'
 import type { Activity, HeldCalls } from '../../time/activity.js'
 import type { SharedClock } from '../../time/clock.js'
 import { INIT_TIMEOUT_MILLISECONDS } from '../lambda-limits.js'
@@ -32,6 +33,9 @@ export interface ExecutionEnvironmentOptions {
 /** How the worker ended, as reported to the invocation that was running. */
 type Ending = { readonly errorType: string; readonly reason: string }
 
+/** An error is usually among the last things that an invocation logs. */
+const MAX_KEPT_WRITES = 50
+
 /** One worker thread. It runs one invocation at a time, is frozen in between, and is reused as long as it is alive. */
 export class ExecutionEnvironment {
   readonly #worker: Worker
@@ -40,6 +44,7 @@ export class ExecutionEnvironment {
   readonly #exited: Promise<void>
   readonly #probes = new Map<number, (due: number | undefined) => void>()
   readonly #invocations = new Int32Array(new SharedArrayBuffer(4))
+  readonly #output: LogWrite[] = []
   #settle: ((outcome: InvocationOutcome) => void) | undefined
   #probed = 0
   #ending: Ending | undefined
@@ -141,6 +146,11 @@ export class ExecutionEnvironment {
     }
   }
 
+  /** Returns the end of what the function has logged since the last call. */
+  takeOutput(): readonly LogWrite[] {
+    return this.#output.splice(0)
+  }
+
   /** Stops the worker immediately, even in the middle of an invocation. */
   async terminate(): Promise<void> {
     if (this.#alive) this.#ending ??= { errorType: 'Runtime.ExitError', reason: 'signal: killed' }
@@ -163,6 +173,8 @@ export class ExecutionEnvironment {
         ready(message.error)
         break
       case 'log':
+        this.#output.push(message)
+        if (this.#output.length > MAX_KEPT_WRITES) this.#output.shift()
         this.#options.onLog(message.text)
         break
       case 'idle':

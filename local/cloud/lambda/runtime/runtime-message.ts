@@ -60,7 +60,7 @@ export interface ErrorReport {
 export type RuntimeMessage =
   | { readonly kind: 'ready'; readonly takesCallback: boolean }
   | { readonly kind: 'init-error'; readonly error: ErrorReport }
-  | { readonly kind: 'log'; readonly text: string }
+  | { readonly kind: 'log'; readonly text: string; readonly isStderr: boolean }
   | { readonly kind: 'idle'; readonly id: number; readonly due?: number }
   | { readonly kind: 'response'; readonly requestId: string; readonly payload: string }
   | { readonly kind: 'error'; readonly requestId: string; readonly error: ErrorReport }

@@ -149,7 +149,7 @@ function captureOutput(stream: NodeJS.WriteStream): void {
     callback?: (error?: Error | null) => void,
   ): boolean => {
     const text = keptOf(typeof chunk === 'string' ? chunk : Buffer.from(chunk).toString('utf8'))
-    if (text !== '') post({ kind: 'log', text })
+    if (text !== '') post({ kind: 'log', text, isStderr: stream === process.stderr })
     const done = typeof encoding === 'function' ? encoding : callback
     if (done !== undefined) process.nextTick(done)
     return true
