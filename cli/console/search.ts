@@ -2,6 +2,7 @@ import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
 import { DEFAULT_LIMIT } from '../commands/history/command.js'
 import type { History } from '../commands/history/history.js'
 import { readHistory } from '../commands/history/read-history.js'
+import { uuidArgument } from '../commands/input-text.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
 import { resolveAggregate } from '../commands/shared/with-outbox.js'
 import { ActionRefused, type SearchAnswer } from './console-state.js'
@@ -21,14 +22,13 @@ export async function search(
   text: string,
   now: number,
 ): Promise<SearchAnswer> {
-  const events = journeys.withRows()
-  const isWanted = (id: string | undefined): boolean => id?.trim() === text.trim()
-  const event =
-    events.find(({ eventId }) => isWanted(eventId)) ??
-    events.find(({ correlationId }) => isWanted(correlationId))
+  // The exact text goes first, because users may choose correlation IDs that have capitals or quotes.
+  const eventId =
+    findEventId({ journeys, outboxes }, text, (id) => id.trim()) ??
+    findEventId({ journeys, outboxes }, text, uuidArgument)
   const given = parseAggregate(text)
   if (given === undefined) {
-    if (event !== undefined) return { eventId: event.eventId, histories: [] }
+    if (eventId !== undefined) return { eventId, histories: [] }
     throw new ActionRefused(
       'The console remembers no event with this ID or correlation ID. To find an aggregate, write <Type>/<id>, such as Order/42.',
     )
@@ -42,7 +42,23 @@ export async function search(
   // Spaces around the text usually come from pasting. But they can be part of an ID, so the exact text goes first.
   if (text !== text.trim() && histories.every((history) => history.events.length === 0))
     return search(clients, { journeys, outboxes }, text.trim(), now)
-  return { eventId: event?.eventId ?? null, histories }
+  return { eventId: eventId ?? null, histories }
+}
+
+function findEventId(
+  { journeys, outboxes }: Pick<ConsoleWatch, 'journeys' | 'outboxes'>,
+  text: string,
+  normalise: (id: string) => string,
+): string | undefined {
+  const wanted = normalise(text)
+  // A waiting or dead event can be opened even if its journey is forgotten.
+  if (outboxes.some(({ open }) => open.find(wanted) !== undefined)) return wanted
+  const events = journeys.withRows()
+  const isWanted = (id: string | undefined): boolean => id !== undefined && normalise(id) === wanted
+  const event =
+    events.find(({ eventId }) => isWanted(eventId)) ??
+    events.find(({ correlationId }) => isWanted(correlationId))
+  return event?.eventId
 }
 
 function parseAggregate(text: string): AggregateName | undefined {
