@@ -171,10 +171,23 @@ export interface HandlingLine {
 
 /** An item that a handler wrote through `tx`. A put and an update look alike, because a put can be sent as an update. */
 export interface WrittenItem {
+  /** The table's path in the CDK app. */
   readonly table: string
+  /** The table's physical name. */
+  readonly tableName: string
+  /** The key in DynamoDB's JSON format. */
+  readonly keyAttributes: Readonly<Record<string, unknown>>
   /** The partition key's value, then the sort key's. Empty if the table's keys are unknown. */
   readonly key: readonly string[]
   readonly isDeleted: boolean
+}
+
+/** A written item as it is now. */
+export interface CurrentItem {
+  /** The key comes first, and long values are cut short. Empty if the table has no such item. */
+  readonly attributes: readonly (readonly [name: string, value: string])[]
+  /** How many more attributes the item has. */
+  readonly omitted: number
 }
 
 /** An event in a flow. */

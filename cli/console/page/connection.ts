@@ -38,6 +38,40 @@ export function useConsoleState(): LiveConsole {
   return { state, isConnected }
 }
 
+/** Milliseconds. */
+const POLL_INTERVAL = 1_000
+const NOT_RESPONDING = 'The local cloud is not responding. Is it still running?'
+
+/** Both fields are absent before the first response. */
+interface Polled<Answer> {
+  readonly answer?: Answer
+  readonly problem?: string
+}
+
+/** Keeps reading something that is not part of the state, for as long as it is shown. */
+export function usePolling<Answer>(url: string, isShown = true): Polled<Answer> {
+  const [polled, setPolled] = useState<Polled<Answer>>({})
+  useEffect(() => {
+    let isPolling = isShown
+    const poll = async (): Promise<void> => {
+      if (!isPolling) return
+      try {
+        const response = await fetch(url)
+        const answer = await response.json()
+        setPolled(response.ok ? { answer } : { problem: answer.message })
+      } catch {
+        setPolled({ problem: NOT_RESPONDING })
+      }
+      setTimeout(poll, POLL_INTERVAL)
+    }
+    void poll()
+    return () => {
+      isPolling = false
+    }
+  }, [url, isShown])
+  return polled
+}
+
 export interface Outcome {
   readonly message: string
   readonly isProblem: boolean
@@ -54,6 +88,6 @@ export async function act(action: string, input: object = {}): Promise<Outcome> 
     const { message }: ActionAnswer = await response.json()
     return { message, isProblem: !response.ok }
   } catch {
-    return { message: 'The local cloud is not responding. Is it still running?', isProblem: true }
+    return { message: NOT_RESPONDING, isProblem: true }
   }
 }

@@ -1,9 +1,10 @@
 import { Fragment, type JSX } from 'preact'
 import { plural } from '../../commands/text.js'
-import type { Flow, FlowEvent, FlowNode } from '../console-state.js'
+import type { Flow, FlowNode } from '../console-state.js'
 import type { Act } from './action-button.js'
 import { DueTime } from './clock-controls.js'
-import { ConsumerLabel, isInTrouble, StatusLabel, shortenUuids } from './labels.js'
+import { FlowConsumer } from './flow-consumer.js'
+import { StatusLabel, shortenUuids } from './labels.js'
 
 interface Navigation {
   readonly openedId: string
@@ -67,7 +68,7 @@ function Node({
           {isUnmatched && consumers.length === 0 && <span class="note">to no consumer</span>}
         </p>
         {consumers.map((handling) => (
-          <Consumer key={handling.consumer} handling={handling} />
+          <FlowConsumer key={handling.consumer} eventId={eventId} handling={handling} />
         ))}
       </div>
       {children.length + omitted > 0 && (
@@ -79,21 +80,5 @@ function Node({
         </ul>
       )}
     </li>
-  )
-}
-
-function Consumer({ handling }: { readonly handling: FlowEvent['consumers'][number] }): JSX.Element {
-  const { note, writes } = handling
-  return (
-    <p class="handling">
-      <ConsumerLabel handling={handling} />
-      {note !== null && <span class={isInTrouble(handling) ? 'problem' : undefined}>{note}</span>}
-      {writes.map(({ table, key, isDeleted }, place) => (
-        <span key={place} title={`${key.join(' / ')} in ${table}`}>
-          {isDeleted ? 'deleted' : 'wrote'}{' '}
-          {key.length === 0 ? `an item in ${table}` : <code>{shortenUuids(key.join(' / '))}</code>}
-        </span>
-      ))}
-    </p>
   )
 }

@@ -3,6 +3,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createRequire } from 'node:module'
 import type { AddressInfo } from 'node:net'
 import { ActionRefused, type QueueLine } from '../console-state.js'
+import type { WriteReference } from '../current-item.js'
 import type { StateStream } from './state-stream.js'
 
 /** No external resources, no inline scripts or styles, and no framing. */
@@ -23,6 +24,8 @@ interface ConsoleServerOptions {
   readonly open: (eventId: string) => Promise<unknown>
   /** Finds an aggregate, an event ID or a correlation ID. @throws ActionRefused */
   readonly search: (text: string) => Promise<unknown>
+  /** Reads an item that a handler wrote. @throws ActionRefused */
+  readonly item: (write: WriteReference) => Promise<unknown>
   readonly queues: () => Promise<readonly QueueLine[]>
   /** Runs an action and returns a one-line result. @throws ActionRefused */
   readonly act: (action: string, input: unknown) => Promise<string>
@@ -76,7 +79,7 @@ export class ConsoleServer {
     for (const [name, value] of Object.entries(HEADERS)) response.setHeader(name, value)
     const refused = refusal(request, this.#port)
     if (refused !== undefined) return sendJson(response, refused.status, { message: refused.reason })
-    const { assets, states, open, search, queues, act } = this.#options
+    const { assets, states, open, search, item, queues, act } = this.#options
     const [path = '/', query] = (request.url ?? '/').split('?')
     if (request.method === 'POST') {
       const [, action] = /^\/actions\/([^/]+)$/.exec(path) ?? []
@@ -87,6 +90,10 @@ export class ConsoleServer {
     if (path === '/queues') return sendJson(response, 200, await queues())
     if (path === '/search')
       return sendJson(response, 200, await search(new URLSearchParams(query).get('text') ?? ''))
+    if (path === '/item') {
+      const { eventId = '', consumer = '', place } = Object.fromEntries(new URLSearchParams(query))
+      return sendJson(response, 200, await item({ eventId, consumer, place: Number(place) }))
+    }
     if (path === '/event') {
       // The ID is a query parameter, because a handwritten row can have any ID, such as `..`.
       const event = await open(new URLSearchParams(query).get('id') ?? '')
