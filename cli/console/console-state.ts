@@ -26,7 +26,7 @@ export interface ConsoleState {
   readonly buses: readonly BusState[]
   readonly lanes: readonly LaneState[]
   /** The newest events, newest first. */
-  readonly events: readonly EventLine[]
+  readonly events: readonly ListedEvent[]
   /** The newest deliveries to targets that the local cloud cannot run, newest first. */
   readonly standInDeliveries: readonly DeliveryLine[]
 }
@@ -199,8 +199,16 @@ export interface FlowEvent extends EventLine {
   readonly consumers: readonly (HandlingLine & { readonly writes: readonly WrittenItem[] })[]
 }
 
+export interface Fold<Event = FlowEvent> {
+  readonly events: readonly Event[]
+  /** How many events they caused, directly or not. None of those is failing. */
+  readonly caused: number
+}
+
 export interface FlowNode<Event = FlowEvent> {
   readonly event: Event
+  /** Set if the node stands for many similar events, of which `event` is the first. It then has no children. */
+  readonly fold?: Fold<Event>
   /** The events that it caused. */
   readonly children: readonly FlowNode<Event>[]
   /** How many more of them the tree leaves out. */
@@ -239,6 +247,11 @@ export interface EventLine {
   readonly consumers: readonly HandlingLine[]
   /** Increases whenever something happens to the event. */
   readonly changes: number
+}
+
+export interface ListedEvent extends EventLine {
+  /** How many more events with the same cause this line stands for. The event's flow lists them. */
+  readonly similar: number
 }
 
 /** `unknown` means that someone wrote an invalid status into the row. */

@@ -7,6 +7,7 @@ import { type SelectedRow, selectedRow } from '../commands/shared/rows/row-summa
 import { type ShownEvent, shownEvent } from '../commands/show/show.js'
 import type { EventLine, FlowEvent, OpenedEvent } from './console-state.js'
 import { buildFlow } from './flow.js'
+import { similarityKey } from './similar-events.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
 import { readLinks } from './watch/event-ids.js'
 import { eventLine, type Journey } from './watch/journeys.js'
@@ -58,8 +59,11 @@ export class EventReader {
     return {
       line: eventLine(row, outbox.name, journey),
       correlationId: opened.correlationId ?? null,
-      flow: buildFlow(watch.journeys.withRows(), opened, (event) =>
-        flowEvent(event.row, event.outbox, watch.journeys.find(event.eventId)),
+      flow: buildFlow(
+        watch.journeys.withRows(),
+        opened,
+        (event) => flowEvent(event.row, event.outbox, watch.journeys.find(event.eventId)),
+        similarityKey,
       ),
       journey: [...(journey?.steps ?? [])].sort((a, b) => a.at - b.at),
       row: shown === undefined ? [] : members(shown, watched.tooOld()(row)),

@@ -1,13 +1,14 @@
 import type { ComponentChildren, JSX, TargetedMouseEvent } from 'preact'
 import { useState } from 'preact/hooks'
 import { ageText } from '../../commands/text.js'
-import type { EventLine } from '../console-state.js'
+import type { ListedEvent } from '../console-state.js'
+import { isInTrouble } from '../similar-events.js'
 import type { Act } from './action-button.js'
 import { DueTime } from './clock-controls.js'
-import { ConsumerLabel, isInTrouble, StatusLabel } from './labels.js'
+import { ConsumerLabel, StatusLabel } from './labels.js'
 
 export interface EventListProps {
-  readonly lines: readonly EventLine[]
+  readonly lines: readonly ListedEvent[]
   readonly now: number
   readonly openedId: string | undefined
   readonly open: (eventId: string) => void
@@ -18,7 +19,7 @@ export interface EventListProps {
 
 /** The newest events. The list can be paused, because not everyone can read moving content. */
 export function EventList({ lines, now, openedId, open, run, children }: EventListProps): JSX.Element {
-  const [held, setHeld] = useState<readonly EventLine[]>()
+  const [held, setHeld] = useState<readonly ListedEvent[]>()
   const shown = held ?? lines
   return (
     <section class="event-list" aria-labelledby="newest">
@@ -59,10 +60,10 @@ export function EventList({ lines, now, openedId, open, run, children }: EventLi
   )
 }
 
-type RowProps = Omit<EventListProps, 'lines' | 'children'> & { readonly line: EventLine }
+type RowProps = Omit<EventListProps, 'lines' | 'children'> & { readonly line: ListedEvent }
 
 function Row({ line, now, openedId, open, run }: RowProps): JSX.Element {
-  const { eventId, type, aggregate, consumers, writtenAt } = line
+  const { eventId, type, aggregate, consumers, writtenAt, similar } = line
   return (
     // Keyboard users open the event with the button on its name.
     <tr class={eventId === openedId ? 'opened' : undefined} onClick={openByName}>
@@ -70,6 +71,7 @@ function Row({ line, now, openedId, open, run }: RowProps): JSX.Element {
         <button type="button" class="link" aria-expanded={eventId === openedId} onClick={() => open(eventId)}>
           {type}
         </button>
+        {similar > 0 && <span class="note"> and {similar} similar</span>}
       </th>
       <td class="aggregate" title={aggregate}>
         {aggregate}

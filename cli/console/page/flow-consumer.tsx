@@ -2,8 +2,9 @@ import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { plural } from '../../commands/text.js'
 import type { CurrentItem, FlowEvent, WrittenItem } from '../console-state.js'
+import { isInTrouble } from '../similar-events.js'
 import { usePolling } from './connection.js'
-import { ConsumerLabel, isInTrouble, shortenUuids } from './labels.js'
+import { ConsumerLabel, shortenUuids } from './labels.js'
 
 interface FlowConsumerProps {
   readonly eventId: string

@@ -1,10 +1,11 @@
 import { Fragment, type JSX } from 'preact'
 import { plural } from '../../commands/text.js'
-import type { Flow, FlowNode } from '../console-state.js'
+import type { Flow, FlowEvent, FlowNode, Fold } from '../console-state.js'
 import type { Act } from './action-button.js'
+import { dateTimeText } from './clock.js'
 import { DueTime } from './clock-controls.js'
 import { FlowConsumer } from './flow-consumer.js'
-import { StatusLabel, shortenUuids } from './labels.js'
+import { ConsumerLabel, StatusLabel, shortenUuids } from './labels.js'
 
 interface Navigation {
   readonly openedId: string
@@ -49,10 +50,11 @@ export function FlowTree({
 }
 
 function Node({
-  node: { event, children, omitted },
+  node: { event, fold, children, omitted },
   ...navigation
 }: Navigation & { readonly node: FlowNode }): JSX.Element {
   const { openedId, open, run } = navigation
+  if (fold !== undefined) return <FoldedEvents first={event} fold={fold} open={open} />
   const { eventId, type, aggregate, status, writer, isUnmatched, consumers } = event
   return (
     <li>
@@ -79,6 +81,36 @@ function Node({
           {omitted > 0 && <li class="note">… {plural(omitted, 'more event')}</li>}
         </ul>
       )}
+    </li>
+  )
+}
+
+type FoldedEventsProps = Pick<Navigation, 'open'> & { readonly first: FlowEvent; readonly fold: Fold }
+
+/** One line for many similar events. It expands to their aggregates, each of which opens its event. */
+function FoldedEvents({ first, fold: { events, caused }, open }: FoldedEventsProps): JSX.Element {
+  return (
+    <li>
+      <details class="flow-event fold">
+        <summary>
+          <strong>
+            {events.length} × {first.type}
+          </strong>{' '}
+          <StatusLabel line={first} />{' '}
+          {first.dueAt !== null && <span class="note">for {dateTimeText(first.dueAt)}</span>}
+          {first.consumers.map((handling) => (
+            <ConsumerLabel key={handling.consumer} handling={handling} />
+          ))}{' '}
+          {caused > 0 && <span class="note">caused {plural(caused, 'more event')}</span>}
+        </summary>
+        <div class="affected">
+          {events.map(({ eventId, aggregate }) => (
+            <button key={eventId} type="button" class="link" title={aggregate} onClick={() => open(eventId)}>
+              {shortenUuids(aggregate)}
+            </button>
+          ))}
+        </div>
+      </details>
     </li>
   )
 }

@@ -37,10 +37,6 @@ export function StatusLabel({
   )
 }
 
-export function isInTrouble({ state }: HandlingLine): boolean {
-  return state === 'failing' || state === 'gaveUp' || state === 'lostWrite'
-}
-
 /** Keeps both ends of each UUID, because time-ordered ones begin alike. Put the whole text into a tooltip. */
 export function shortenUuids(text: string): string {
   return text.replaceAll(/([\da-f]{4})[\da-f]{4}(?:-[\da-f]{4}){3}-[\da-f]{8}([\da-f]{4})/g, '$1…$2')

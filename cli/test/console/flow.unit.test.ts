@@ -9,10 +9,21 @@ const event = (eventId: string, causationId?: string, correlationId = 'request')
   causationId,
   correlationId,
 })
+/** Events whose IDs begin with the same capital are similar. All others count as failing. */
 const flowOf = (events: readonly LinkedEvent[], place: number) =>
-  buildFlow(events, events.at(place) ?? expect.unreachable(), ({ eventId }) => eventId)
+  buildFlow(
+    events,
+    events.at(place) ?? expect.unreachable(),
+    ({ eventId }) => eventId,
+    (id) => /^[A-Z]/.exec(id)?.[0],
+  )
 const draw = (nodes: readonly FlowNode<string>[]): string =>
-  nodes.map(({ event: id, children }) => (children.length === 0 ? id : `${id}(${draw(children)})`)).join(' ')
+  nodes
+    .map(({ event: id, fold, children }) => {
+      if (fold !== undefined) return `${fold.events.length}×${id}+${fold.caused}`
+      return children.length === 0 ? id : `${id}(${draw(children)})`
+    })
+    .join(' ')
 const list = (nodes: readonly FlowNode<string>[]): string[] =>
   nodes.flatMap((node) => [node.event, ...list(node.children)])
 
@@ -59,6 +70,41 @@ it('keeps the opened event and its effect among 10,000 siblings', () => {
 it("begins a flow that is cut short with the opened event's tree", () => {
   const events = Array.from({ length: 200 }, (_, n) => event(`${n}`))
   expect(draw(flowOf(events, -1).roots)).toMatch(/^199 0 1 /)
+})
+
+it('folds similar events with their effects, apart from the opened one, a failing one and the cause of one', () => {
+  const many = Array.from({ length: 400 }, (_, n) => [event(`M${n}`, 'a'), event(`S${n}`, `M${n}`)]).flat()
+  const { roots, omitted } = flowOf([event('a'), ...many, event('fails', 'a'), event('deep', 'S399')], 1)
+  expect([draw(roots), omitted]).toEqual(['a(M0(S0) 398×M1+398 M399(S399(deep)) fails)', 0])
+})
+
+it('folds five events of one request, but not four, nor those of different causes', () => {
+  const many = (length: number, name: string, cause?: string): LinkedEvent[] =>
+    Array.from({ length }, (_, n) => event(`${name}${n}`, cause))
+  const { roots } = flowOf([event('a'), ...many(5, 'M'), ...many(4, 'Ma', 'a')], 0)
+  expect(draw(roots)).toBe('a(Ma0 Ma1 Ma2 Ma3) 5×M0+0')
+})
+
+it('counts each event once if a flow has folds and cycles, and is cut short', () => {
+  const count = (nodes: readonly FlowNode<string>[]): number =>
+    nodes.reduce(
+      (sum, { fold, children }) => sum + (fold ? fold.events.length + fold.caused : 1) + count(children),
+      0,
+    )
+  const links = fc.array(fc.tuple(fc.constantFrom('M', 'x'), fc.nat(12)), {
+    minLength: 1,
+    maxLength: 300,
+    size: 'max',
+  })
+  fc.assert(
+    fc.property(links, (all) => {
+      const { roots, omitted } = flowOf(
+        all.map(([kind, cause], n) => event(`${kind}${n}`, `M${cause}`)),
+        0,
+      )
+      expect(count(roots) + omitted).toBe(all.length)
+    }),
+  )
 })
 
 it('shows or counts each event once, whatever cycles the causes form', () => {
