@@ -169,6 +169,10 @@ export interface HandlingLine {
   readonly note: string | null
 }
 
+export function isInTrouble({ state }: HandlingLine): boolean {
+  return state === 'failing' || state === 'gaveUp' || state === 'lostWrite'
+}
+
 /** An item that a handler wrote through `tx`. A put and an update look alike, because a put can be sent as an update. */
 export interface WrittenItem {
   /** The table's path in the CDK app. */

@@ -2,8 +2,8 @@ import { type AggregateName, aggregateArgument } from '../commands/arguments.js'
 import { DEFAULT_LIMIT } from '../commands/history/command.js'
 import type { History } from '../commands/history/history.js'
 import { readHistory } from '../commands/history/read-history.js'
-import { uuidArgument } from '../commands/input-text.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
+import { spellingsOf } from '../commands/shared/rows/event-ids.js'
 import { resolveAggregate } from '../commands/shared/with-outbox.js'
 import { ActionRefused, type SearchAnswer } from './console-state.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
@@ -22,10 +22,7 @@ export async function search(
   text: string,
   now: number,
 ): Promise<SearchAnswer> {
-  // The exact text goes first, because users may choose correlation IDs that have capitals or quotes.
-  const eventId =
-    findEventId({ journeys, outboxes }, text, (id) => id.trim()) ??
-    findEventId({ journeys, outboxes }, text, uuidArgument)
+  const [eventId] = spellingsOf(text.trim()).flatMap((id) => findEventId({ journeys, outboxes }, id) ?? [])
   const given = parseAggregate(text)
   if (given === undefined) {
     if (eventId !== undefined) return { eventId, histories: [] }
@@ -47,14 +44,12 @@ export async function search(
 
 function findEventId(
   { journeys, outboxes }: Pick<ConsoleWatch, 'journeys' | 'outboxes'>,
-  text: string,
-  normalise: (id: string) => string,
+  wanted: string,
 ): string | undefined {
-  const wanted = normalise(text)
   // A waiting or dead event can be opened even if its journey is forgotten.
   if (outboxes.some(({ open }) => open.find(wanted) !== undefined)) return wanted
   const events = journeys.withRows()
-  const isWanted = (id: string | undefined): boolean => id !== undefined && normalise(id) === wanted
+  const isWanted = (id: string | undefined): boolean => id?.trim() === wanted
   const event =
     events.find(({ eventId }) => isWanted(eventId)) ??
     events.find(({ correlationId }) => isWanted(correlationId))

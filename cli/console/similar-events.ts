@@ -1,13 +1,9 @@
 import { groupBy } from '../../lib/util/collections.js'
-import type { EventLine, HandlingLine, ListedEvent } from './console-state.js'
+import { type EventLine, isInTrouble, type ListedEvent } from './console-state.js'
 
 /** Fewer events than this are easier to read one by one. */
 const MIN_FOLDED = 5
 const MINUTE = 60_000
-
-export function isInTrouble({ state }: HandlingLine): boolean {
-  return state === 'failing' || state === 'gaveUp' || state === 'lostWrite'
-}
 
 /** Events have the same key if one line can describe them all. A failing event has none, so it is never folded. */
 export function similarityKey({ outbox, type, status, dueAt, consumers }: EventLine): string | undefined {

@@ -1,8 +1,7 @@
 import type { JSX } from 'preact'
 import { useState } from 'preact/hooks'
 import { plural } from '../../commands/text.js'
-import type { CurrentItem, FlowEvent, WrittenItem } from '../console-state.js'
-import { isInTrouble } from '../similar-events.js'
+import { type CurrentItem, type FlowEvent, isInTrouble, type WrittenItem } from '../console-state.js'
 import { usePolling } from './connection.js'
 import { ConsumerLabel, shortenUuids } from './labels.js'
 

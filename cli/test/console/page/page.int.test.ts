@@ -80,9 +80,9 @@ it('shows how an order goes from the table to its consumers', async () => {
   await stage('Table').getByText('nothing waits to be sent').waitFor()
 
   await newest().getByRole('button').click()
-  const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li')
+  const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li span')
   await journey.filter({ hasText: 'Handled by audit' }).waitFor()
-  const steps = (await journey.allTextContents()).map((step) => step.replace(/^[\d:.]+/, ''))
+  const steps = await journey.allTextContents()
   // The row may be marked before or after the rule is looked at.
   expect(steps.filter((step) => !/PUBLISHED|Handed to/.test(step))).toEqual([
     'Committed by OrdersApi',
@@ -324,6 +324,15 @@ it('sends a request that the app did not declare', async () => {
     .fill(JSON.stringify({ orderId, customerId: 'c', currency: 'EUR', lines }))
   await button('Invoke').click()
   await newest().getByText(`Order/${orderId}`).waitFor()
+})
+
+it('says that scheduled verify is off once a day was skipped, also after a reload', async () => {
+  const note = page.getByText('Scheduled verify is off from the first skip on')
+  expect(await note.count()).toBe(0)
+  await advance('1 day')
+  await page.reload()
+  await note.waitFor()
+  await page.getByText('Invoke a function').click()
 })
 
 it('passes the accessibility checks of axe in light and dark mode, with an event open', async () => {

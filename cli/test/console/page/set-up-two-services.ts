@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Code, FunctionUrlAuthType, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { type SweeperProps, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { handlerBundle } from '../../../../scripts/handler-bundle.js'
 import { credit, history, mail, names, progress, reminders } from './two-services.js'
 
@@ -16,7 +16,7 @@ const { code } = await handlerBundle(
 await writeFile(join(folder, 'index.mjs'), code)
 
 /** Synthesises the app of two-services.ts, with one bus for both outboxes. Returns the assembly's folder. */
-export function setUpTwoServices(bus: 'classic' | 'custom'): string {
+export function setUpTwoServices(bus: 'classic' | 'custom', sweeper?: SweeperProps): string {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const addFunction = (name: string): LambdaFunction =>
@@ -29,10 +29,12 @@ export function setUpTwoServices(bus: 'classic' | 'custom'): string {
     })
   const orders = new TransactionalOutbox(stack, 'Orders', {
     source: 'orders',
+    sweeper,
     ...(bus === 'custom' && { customEventBus: true }),
   })
   const customers = new TransactionalOutbox(stack, 'Customers', {
     source: 'customers',
+    sweeper,
     monitoring: false,
     ...(bus === 'custom' ? { customEventBus: orders.customEventBus } : { eventBus: orders.eventBus }),
   })

@@ -7,7 +7,7 @@ const schema = z.object({ mail: z.enum(['sent', 'fails', 'rejected']) })
 const order = { version: 1, aggregateType: 'Order', source: 'orders', schema }
 export const created = defineEvent('OrderCreated', order)
 export const overdue = defineEvent('PaymentOverdue', { ...order, aggregateType: 'Deadline' })
-const approved = defineEvent('OrderApproved', order)
+export const approved = defineEvent('OrderApproved', order)
 const reserved = defineEvent('CreditReserved', { ...order, aggregateType: 'Customer', source: 'customers' })
 
 export const credit = defineConsumer('Credit', { events: [created], effects: 'transaction' })
@@ -24,9 +24,17 @@ export const reminders = defineConsumer('Reminders', { events: [overdue], effect
 const key = (pk: string, sk: string) => ({ pk, sk })
 
 const handlers: Record<string, () => unknown> = {
-  Api: () => async () => {
-    throw new TypeError('The order has no lines')
-  },
+  Api:
+    () =>
+    async ({ rawPath }: { readonly rawPath?: string }) => {
+      if (rawPath === '/caught') {
+        console.error('Could not save', new RangeError('No <b>copies</b> left'))
+        return { statusCode: 500, body: 'Sorry' }
+      }
+      if (rawPath === '/busy') return { statusCode: 503, body: 'Try later' }
+      if (rawPath === '/missing') return { statusCode: 404 }
+      throw new TypeError('The order has no lines')
+    },
   Credit: () =>
     createConsumer(
       credit,

@@ -1,0 +1,211 @@
+import { DeleteItemCommand, DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
+import { Duration } from 'aws-cdk-lib'
+import axe from 'axe-core'
+import type { Locator, Page } from 'playwright-core'
+import { Outbox, type OutboxEvent } from 'serverless-outbox'
+import type { LocalCloud } from 'serverless-outbox/local'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { DAY } from '../../../../local/cloud/time/clock.js'
+import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
+import { startBrowser } from '../../../../test/support/browser.js'
+import { startConsole } from '../../../console/start-console.js'
+import { setUpTwoServices } from './set-up-two-services.js'
+import { approved, created, overdue } from './two-services.js'
+
+// Each test continues where the previous one ended.
+
+const PATIENCE = { timeout: 45_000 }
+
+let cloud: LocalCloud
+let page: Page
+let client: DynamoDBClient
+let outbox: Outbox
+
+beforeAll(async () => {
+  cloud = await startEnforcedCloud({
+    assembly: setUpTwoServices('classic', { interval: Duration.minutes(15) }),
+  })
+  const { url, stop } = await startConsole(cloud, { port: 0, onWarning: expect.unreachable })
+  const browser = await startBrowser()
+  page = await browser.newPage({ viewport: { width: 1366, height: 800 }, locale: 'en-US', timezoneId: 'UTC' })
+  await page.goto(url)
+  client = new DynamoDBClient(cloud.clientConfig)
+  outbox = new Outbox({
+    tableName: cloud.physicalId('Shop/Orders/Table'),
+    source: 'orders',
+    client,
+    clock: cloud.clock,
+  })
+  return async () => {
+    await browser.close()
+    await stop()
+    await cloud.stop()
+  }
+})
+
+const publish = (...events: OutboxEvent[]) => outbox.transact((tx) => tx.publish(...events))
+const button = (name: string): Locator => page.getByRole('button', { name, exact: true })
+const row = (hasText: string | RegExp): Locator => page.getByRole('row').filter({ hasText })
+const expectOutcome = (text: RegExp): Promise<void> =>
+  expect.poll(() => page.locator('.outcome').getByRole('status').innerText(), PATIENCE).toMatch(text)
+
+describe('letting days pass', () => {
+  const dateOf = (at: number): string =>
+    new Date(at).toLocaleDateString('en-US', { dateStyle: 'medium', timeZone: 'UTC' })
+  const skipUntilSent = (aggregate: string): Promise<void> =>
+    row(aggregate).getByRole('button', { name: 'Skip until sent' }).click()
+
+  async function schedule(aggregateId: string, days: number): Promise<{ eventId: string; due: number }> {
+    const availableAt = new Date(cloud.clock.now() + days * DAY)
+    const event = overdue.create({ aggregateId, availableAt, data: { mail: 'sent' } })
+    await publish(event)
+    return { eventId: event.eventId, due: availableAt.getTime() }
+  }
+
+  it('skips a week, and shows the date of the clock and of a scheduled event', async () => {
+    const { due } = await schedule('loan', 14)
+    await button('Advance the clock by 1 week').click()
+    await expectOutcome(/^The clock was moved by 7 d 0 h/)
+    await expect
+      .poll(
+        async () => (await page.locator('.clock').innerText()).includes(dateOf(cloud.clock.now())),
+        PATIENCE,
+      )
+      .toBe(true)
+    expect(await row('Deadline/loan').innerText()).toContain(`for ${dateOf(due)}`)
+    // This app has no scheduled verify.
+    expect(await page.locator('header').innerText()).not.toContain('verify')
+  })
+
+  it('skips until an event has been sent, although the sweeper runs only every 15 minutes', async () => {
+    await skipUntilSent('Deadline/loan')
+    await expectOutcome(/PaymentOverdue has been sent\.$/)
+    expect(cloud.events().map(({ envelope }) => envelope['detail-type'])).toContain('PaymentOverdue')
+    await row(/Deadline\/loan.*published.*Reminders handled/).waitFor()
+    expect(await page.locator('.opened-event, .alarms').count()).toBe(0)
+  })
+
+  it('says that a due event still waits while the bus is cut', async () => {
+    await schedule('cut', 1)
+    await button('Cut EventBridge').click()
+    await expectOutcome(/New events wait/)
+    await skipUntilSent('Deadline/cut')
+    await expectOutcome(/is still waiting, and EventBridge is cut off/)
+  })
+
+  it('shows the progress of a slow skip, stops it, and notices that the event was deleted meanwhile', async () => {
+    const { eventId, due } = await schedule('far', 300)
+    await skipUntilSent('Deadline/far')
+    await expect
+      .poll(async () => Number(await page.getByRole('progressbar').getAttribute('value')), PATIENCE)
+      .toBeGreaterThan(15 * 60_000)
+    const Key = { pk: { S: 'OUTBOX#Deadline#far' }, sk: { S: eventId } }
+    await client.send(new DeleteItemCommand({ TableName: cloud.physicalId('Shop/Orders/Table'), Key }))
+    await button('Stop').click()
+    await expectOutcome(/^The clock was stopped after .* The row of PaymentOverdue is gone/)
+    expect(cloud.clock.now()).toBeLessThan(due)
+    await page.getByRole('progressbar').waitFor({ state: 'detached' })
+    await button('Restore EventBridge').click()
+    await expectOutcome(/EventBridge is back/)
+  })
+})
+
+describe('explaining bugs', () => {
+  let order: OutboxEvent
+
+  it('finds an event ID in quotes and capitals', async () => {
+    order = created.create({
+      aggregateId: '1',
+      aggregateVersion: 1,
+      correlationId: 'request',
+      data: { mail: 'sent' },
+    })
+    await publish(order)
+    await row('OrderCreated').waitFor()
+    await page.getByLabel('Aggregate, event ID or correlation ID').fill(` "${order.eventId.toUpperCase()}",`)
+    await button('Search').click()
+    await page.getByRole('region', { name: 'OrderCreated' }).waitFor()
+  })
+
+  it('says that a deleted item does not exist', async () => {
+    await button('ORDER#1 / DRAFT').click()
+    await page.getByText('The table has no item with this key').waitFor()
+    await button('ORDER#1 / DRAFT').click()
+  })
+
+  it("opens a written item with its table's name, follows its changes, and cuts long text short", async () => {
+    const TableName = cloud.physicalId('Shop/Customers/Table')
+    const item = (): Promise<string> => page.locator('.item').innerText()
+    await button('CUSTOMER#ada / CREDIT').click()
+    await expect.poll(item, PATIENCE).toMatch(/lastOrder\s+"1"/)
+    expect(await item()).toContain(`Shop/Customers/Table ${TableName}`)
+    const Item = {
+      pk: { S: 'CUSTOMER#ada' },
+      sk: { S: 'CREDIT' },
+      note: { S: '<b>x</b>'.repeat(40_000) },
+      total: { N: '7' },
+    }
+    await client.send(new PutItemCommand({ TableName, Item }))
+    await expect.poll(item, PATIENCE).toMatch(/note\s+"<b>x<\/b>.{0,500} …\s+total\s+7$/)
+  })
+
+  it('folds similar events in the list and in the flow, apart from the one that fails', async () => {
+    const mails = Array.from({ length: 8 }, (_, n) =>
+      approved.create({
+        aggregateId: `many-${n}`,
+        aggregateVersion: 1,
+        causationId: order.eventId,
+        data: { mail: n === 3 ? 'rejected' : 'sent' },
+      }),
+    )
+    await publish(...mails)
+    await page
+      .locator('.fold summary')
+      .filter({ hasText: /7 × OrderApproved.*handled.*handled/ })
+      .click()
+    await page
+      .locator('.flow-event')
+      .filter({ hasText: /many-3.*Mail gave up/ })
+      .waitFor()
+    await row(/and 6 similar.*handled.*handled/).waitFor()
+    expect(await row('Order/many-').count()).toBe(2)
+    await page.locator('.fold').getByRole('button', { name: 'Order/many-5' }).click()
+    await page.locator('[aria-current="true"]').getByText('Order/many-5').waitFor()
+  })
+
+  it('shows a function that throws or answers with a 5xx, each time with its own error', async () => {
+    const url = cloud.resources('AWS::Lambda::Url')[0]?.attributes['FunctionUrl']
+    for (const path of ['orders', 'orders', 'caught', 'busy', 'missing']) await fetch(`${url}${path}`)
+    await expect
+      .poll(
+        () =>
+          page
+            .locator('.failures li')
+            .allInnerTexts()
+            .then((lines) => lines.sort()),
+        PATIENCE,
+      )
+      .toEqual([
+        expect.stringContaining('Answered 500, and logged: Could not save RangeError: No <b>copies</b> left'),
+        expect.stringContaining('Answered 503: Try later'),
+        expect.stringMatching(/^Shop\/ApiFunction TypeError: The order has no lines 2 times.* GET \/orders$/),
+      ])
+  })
+
+  it('is accessible, and begins the events on the first screen, with every kind of problem showing', async () => {
+    // The queue was unused for days, so SQS takes 15 minutes to report its metrics again.
+    await cloud.clock.advance('21m')
+    await page.locator('.alarms').getByText('The consumer Mail has dead letters').waitFor()
+    await page.evaluate(axe.source)
+    expect(await page.evaluate('axe.run().then(({ violations }) => violations)')).toEqual([])
+    await button('Close').click()
+    await page.evaluate('scrollTo(0, 0)')
+    expect((await page.locator('tbody tr').first().boundingBox())?.y).toBeLessThan(770)
+  })
+
+  it("clears the functions' errors", async () => {
+    await button('Clear').click()
+    await page.locator('.failures').waitFor({ state: 'detached' })
+    expect(cloud.warnings().join()).not.toContain('A listener failed')
+  })
+})
