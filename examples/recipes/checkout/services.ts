@@ -4,10 +4,14 @@ import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import type { CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { ExtraAlarms } from '../extra-alarms/extra-alarms.js'
 import { recipeFunction } from '../recipe-function.js'
 import { manager, reservations } from './consumers.js'
 
 const BUS_NAME = 'checkout'
+
+/** In five minutes. One looping order causes more events than this, and trying the app by hand causes fewer. */
+const TOO_MANY_EVENTS = 50
 
 /** Buttons for the local console. AWS ignores them. */
 export const BUTTONS = [
@@ -26,13 +30,14 @@ export function addCheckoutStacks(app: App): TransactionalOutbox {
   shop.addStackDependency(stock)
 
   new EventBus(bus, 'Bus', { eventBusName: BUS_NAME })
-  // The later stack's outbox comes first, so that the policies it imports keep their IDs when the other's grants change.
+  // The shop deploys last, and imports IAM policies from the stock's stack. Define the shop first, so that
+  // those policies keep their IDs when the stock service's grants change.
   const outbox = addShopService(shop)
   addStockService(stock)
   return outbox
 }
 
-function addOutbox(stack: Stack, source: string): TransactionalOutbox {
+function addOutbox(stack: Stack, source: string): { outbox: TransactionalOutbox; topic: Topic } {
   // Subscribe to this topic after the first deployment.
   const topic = new Topic(stack, 'AlarmTopic', { enforceSSL: true })
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
@@ -47,21 +52,23 @@ function addOutbox(stack: Stack, source: string): TransactionalOutbox {
   })
   outbox.guardEventBus()
   outbox.grantOnCall(new Role(stack, 'OnCall', { assumedBy: new AccountRootPrincipal() }))
-  return outbox
+  return { outbox, topic }
 }
 
 function addStockService(stack: Stack): void {
-  const outbox = addOutbox(stack, 'stock')
+  const { outbox, topic } = addOutbox(stack, 'stock')
   const handler = recipeFunction(stack, 'Reservations', 'checkout/stock.ts')
-  outbox.addConsumer(reservations, { handler, inbox: { table: outbox.table } })
+  const consumer = outbox.addConsumer(reservations, { handler, inbox: { table: outbox.table } })
   outbox.grantReadWrite(handler)
+  new ExtraAlarms(stack, 'ExtraAlarms', { consumer, topic, tooManyEvents: TOO_MANY_EVENTS })
 }
 
 function addShopService(stack: Stack): TransactionalOutbox {
-  const outbox = addOutbox(stack, 'shop')
+  const { outbox, topic } = addOutbox(stack, 'shop')
   const handler = recipeFunction(stack, 'Manager', 'checkout/manager.ts')
   const consumer = outbox.addConsumer(manager, { handler, inbox: { table: outbox.table } })
   outbox.grantReadWrite(handler)
+  new ExtraAlarms(stack, 'ExtraAlarms', { consumer, topic, tooManyEvents: TOO_MANY_EVENTS })
 
   const placeOrder = recipeFunction(stack, 'PlaceOrder', 'checkout/place-order.ts')
   outbox.grantReadWrite(placeOrder)
