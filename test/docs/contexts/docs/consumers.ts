@@ -15,6 +15,9 @@ export const invoiceIssued = defineEvent('InvoiceIssued', {
   schema: z.object({}),
 })
 export declare const auditFunction: LambdaFunction
+export declare const booksFunction: LambdaFunction
+export declare const bookings: TableV2
+export declare const receiptFunction: LambdaFunction
 export declare const shippingFunction: LambdaFunction
 export declare const shippingTable: TableV2
 export declare const outbox: TransactionalOutbox
