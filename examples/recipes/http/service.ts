@@ -47,7 +47,7 @@ app.post('/tickets', async (c) => {
   const ticket = await outbox.transact(
     (tx) => {
       const id = randomUUID()
-      tx.put({ Item: { pk: `TICKET#${id}`, sk: 'TICKET', tenant, ...data } })
+      tx.put({ Item: { ...data, tenant, pk: `TICKET#${id}`, sk: 'TICKET' } })
       tx.publish(ticketOpened.create({ aggregateId: id, data }))
       return { id }
     },

@@ -1,5 +1,5 @@
 import type { StandardJSONSchemaV1, StandardSchemaV1 } from '@standard-schema/spec'
-import { Ajv2020, type ErrorObject, type JSONSchemaType } from 'ajv/dist/2020.js'
+import { Ajv2020, type ErrorObject, type JSONSchemaType, type SchemaObject } from 'ajv/dist/2020.js'
 
 export type AjvSchema<Data> = StandardSchemaV1<Data> & StandardJSONSchemaV1<Data>
 
@@ -12,10 +12,34 @@ export function ajvSchema<Data>(schema: JSONSchemaType<Data>): AjvSchema<Data> {
     '~standard': {
       version: 1,
       vendor: 'ajv',
-      validate: (value) => (isValid(value) ? { value } : { issues: (isValid.errors ?? []).map(issueOf) }),
+      validate: (value) =>
+        isValid(value)
+          ? { value: copyDeclared(schema as SchemaObject, value) as Data }
+          : { issues: (isValid.errors ?? []).map(issueOf) },
       jsonSchema: { input: describe, output: describe },
     },
   }
+}
+
+/** The keywords that can declare fields beside those of `properties` and `items`. */
+const DECLARES_MORE = [
+  ['$ref', '$dynamicRef', 'allOf', 'anyOf', 'oneOf', 'if', 'const', 'enum'],
+  ['additionalProperties', 'patternProperties', 'unevaluatedProperties', 'propertyNames', 'minProperties'],
+  ['dependencies', 'dependentRequired', 'dependentSchemas', 'prefixItems', 'contains'],
+].flat()
+
+/** Ajv's `removeAdditional` would change the caller's object, and remove fields that another branch of `anyOf` declares. */
+function copyDeclared(schema: SchemaObject, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (DECLARES_MORE.some((keyword) => schema[keyword])) return value
+  const { items = {}, properties, required = [] } = schema
+  if (Array.isArray(value)) return value.map((item) => copyDeclared(items, item))
+  if (properties === undefined) return value
+  return Object.fromEntries(
+    Object.entries(value)
+      .filter(([name]) => Object.hasOwn(properties, name) || required.includes(name))
+      .map(([name, field]) => [name, copyDeclared(properties[name] ?? {}, field)]),
+  )
 }
 
 function issueOf({ instancePath, keyword, message = keyword }: ErrorObject): StandardSchemaV1.Issue {
