@@ -46,7 +46,7 @@ it.each([
   await expect(run(UNIT_TEST.replace(right, wrong), scope)).rejects.toMatchObject({ code })
 })
 
-it("the S3 sample passes the page's tests, handles an upload once, and takes no other bucket's", async () => {
+it("the S3 sample passes the page's tests, handles an upload once, and ignores thumbnails and other buckets", async () => {
   const entry = join(FOLDER, 'handler.ts')
   await writeFile(
     entry,
@@ -71,8 +71,10 @@ it("the S3 sample passes the page's tests, handles an upload once, and takes no 
   const tests = UNIT_TEST + findBlock('sendMessage')
   await run(tests, { handlers, cloud })
   await run(tests, { handlers, cloud })
-  expect(cloud.logLines('Media/Resize').filter((line) => line.includes('Resized cat.jpg'))).toHaveLength(1)
+  expect(cloud.logLines('Media/Resize').filter((line) => line.includes('Resized uploads'))).toHaveLength(1)
 
   const ofOtherBucket = tests.replace("cloud.physicalId('Media/Photos')", "'other'")
   await expect(run(ofOtherBucket, { handlers, cloud })).rejects.toMatchObject({ code: 'ERR_ASSERTION' })
+  const ofThumbnail = tests.replace('uploads/', 'thumbnails/')
+  await expect(run(ofThumbnail, { handlers, cloud })).rejects.toMatchObject({ code: 'ERR_ASSERTION' })
 })
