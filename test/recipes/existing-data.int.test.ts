@@ -1,17 +1,22 @@
 import { readFileSync } from 'node:fs'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
-import { type App, Duration, Stack } from 'aws-cdk-lib'
+import { type App, Duration, type Stack } from 'aws-cdk-lib'
 import { Runtime } from 'aws-cdk-lib/aws-lambda'
 import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
-import { Outbox } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { Outbox, withoutOutboxItems } from 'serverless-outbox'
+import { AwsError } from 'serverless-outbox/local'
 import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { skipWaits } from '../../cli/test/commands/skip-waits.js'
 import { backfillOrders } from '../../examples/recipes/backfill/backfill-orders.js'
-import { orderBackfilled, orderList, orderPaid } from '../../examples/recipes/backfill/definitions.js'
+import { orderBackfilled, orderPaid } from '../../examples/recipes/backfill/definitions.js'
+import { addOrderList } from '../../examples/recipes/backfill/stack.js'
 import { importProducts } from '../../examples/recipes/bulk-import/import-products.js'
-import { parcelSent, repair } from '../../examples/recipes/repair/definitions.js'
-import { systemClock } from '../../lib/util/clock.js'
+import { pointsEarned } from '../../examples/recipes/rebuild-a-view/definitions.js'
+import { addBalances } from '../../examples/recipes/rebuild-a-view/stack.js'
+import { parcelSent } from '../../examples/recipes/repair/definitions.js'
+import { addRepair } from '../../examples/recipes/repair/stack.js'
+import { addGuideStack, type GuideStack } from '../patterns/guide-stack.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { itemsOf, setUpRecipes, synth } from './set-up.js'
 
@@ -25,20 +30,20 @@ function addFunction(stack: Stack, id: string, file: string): NodejsFunction {
   })
 }
 
-function addShop(app: App): TransactionalOutbox {
-  const stack = new Stack(app, 'Shop')
-  const construct = new TransactionalOutbox(stack, 'Outbox', { source: 'shop' })
-  const handler = addFunction(stack, 'List', 'backfill/order-list.ts')
-  construct.addConsumer(orderList, { handler, inbox: { table: construct.table } })
-  construct.table.grant(handler, 'dynamodb:UpdateItem')
-  return construct
+function addShop(app: App, archive = true): GuideStack {
+  const shop = addGuideStack(app, { source: 'shop', archive })
+  addOrderList(shop.outbox, shop.outbox.table, addFunction(shop.stack, 'List', 'backfill/order-list.ts'))
+  return shop
 }
 
 function addShopWithRepair(app: App): void {
-  const construct = addShop(app)
-  const handler = addFunction(Stack.of(construct), 'Repair', 'repair/repair.ts')
-  construct.addConsumer(repair, { handler })
-  construct.grantReadWrite(handler)
+  const shop = addShop(app)
+  addRepair(shop.outbox, shop.table, addFunction(shop.stack, 'Repair', 'repair/repair.ts'))
+}
+
+function addShopWithNewView(app: App, archive = true): void {
+  const shop = addShop(app, archive)
+  addBalances(shop.stack, shop.outbox, addFunction(shop.stack, 'Balances', 'rebuild-a-view/balances.ts'))
 }
 
 const cloud = await setUpRecipes(addShop)
@@ -63,12 +68,16 @@ async function listPublished(type: string): Promise<string[]> {
   return [...distinct.values()].sort()
 }
 
-async function readItem(kind: string, id: string): Promise<Record<string, unknown> | undefined> {
-  return (await db.get({ TableName, Key: { pk: `${kind}#${id}`, sk: kind } })).Item
+async function readItem(
+  kind: string,
+  id: string,
+  table = TableName,
+): Promise<Record<string, unknown> | undefined> {
+  return (await db.get({ TableName: table, Key: { pk: `${kind}#${id}`, sk: kind } })).Item
 }
 
-async function putItem(kind: string, id: string, fields: object): Promise<void> {
-  await db.put({ TableName, Item: { pk: `${kind}#${id}`, sk: kind, ...fields } })
+async function putItem(kind: string, id: string, fields: object, table = TableName): Promise<void> {
+  await db.put({ TableName: table, Item: { pk: `${kind}#${id}`, sk: kind, ...fields } })
 }
 
 describe('a bulk import', () => {
@@ -128,6 +137,23 @@ describe('a backfill', () => {
     expect(await readItem('LIST', 'c')).toMatchObject({ total: 3, paid: true })
   })
 
+  it('finishes although each run ends after it has read three orders', async () => {
+    const ids = ['e', 'f', 'g', 'h', 'i', 'j', 'k']
+    for (const id of ids) await putItem('ORDER', id, { total: 5 })
+    const get = db.get.bind(db)
+    const reads = vi.spyOn(db, 'get').mockImplementation((input) => {
+      if (reads.mock.calls.length > 3) throw new Error('Out of time')
+      return get(input)
+    })
+    onTestFinished(() => reads.mockRestore())
+    for (let run = 0; run < 2; run += 1) {
+      await expect(backfill()).rejects.toThrow('Out of time')
+      reads.mockClear()
+    }
+    await backfill()
+    expect((await listPublished('OrderBackfilled')).filter((id) => ids.includes(id))).toEqual(ids)
+  })
+
   it('keeps a payment that overtakes the backfill, and still gets the total', async () => {
     const events = [
       orderPaid.create({ aggregateId: 'd', aggregateVersion: 5, data: {} }),
@@ -141,35 +167,95 @@ describe('a backfill', () => {
   })
 })
 
-describe('a repair', () => {
-  async function runReplayOfPage(): Promise<void> {
-    vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
-    vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
-    const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
-    onTestFinished(() => now.mockRestore())
-    const [, command = ''] =
-      /`npx outbox (replay [^`]+)`/.exec(readFileSync('docs/recipes/repair.md', 'utf8')) ?? []
-    const target = ['--endpoint-url', cloud.endpoint, '--region', cloud.region]
-    const { code, error } = await runCli([...command.split(' '), ...target, '--yes'])
-    expect(code, error).toBe(0)
-  }
+/** Runs the page's first command of this name, at the cloud's time. */
+function runCommandOf(page: string, name: string, ...flags: string[]): ReturnType<typeof runCli> {
+  vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
+  skipWaits(() => cloud.clock.now())
+  const text = readFileSync(`docs/recipes/${page}.md`, 'utf8')
+  const [, command = ''] = new RegExp(`npx outbox (${name} [^\`\n]+)`).exec(text) ?? []
+  const words = command.split(' ').filter((word) => word !== '<eventId>')
+  return runCli([...words, ...flags, '--endpoint-url', cloud.endpoint, '--region', cloud.region])
+}
 
+describe('a repair', () => {
   it('corrects only the wrong invoices, even if their events are a day older than the bug', async () => {
-    const postages = { wrong: 5, right: 5, waiting: 5, edited: 5, free: 0 }
-    await outbox.transact((tx) => {
-      for (const [aggregateId, postage] of Object.entries(postages))
-        tx.publish(parcelSent.create({ aggregateId, data: { price: 20, postage } }))
-    })
+    const postages = { wrong: 5, right: 5, deleted: 5, edited: 5, free: 0 }
+    const events = Object.entries(postages).map(([aggregateId, postage]) =>
+      parcelSent.create({ aggregateId, data: { price: 20, postage } }),
+    )
+    await outbox.transact((tx) => tx.publish(...events))
     await cloud.quiet()
     cloud.clock.jump('26h')
+    const invoiceTable = cloud.physicalId('Shop/Table')
     for (const [id, amount] of Object.entries({ wrong: 20, right: 25, edited: 10, free: 20 }))
-      await putItem('INVOICE', id, { amount })
+      await putItem('INVOICE', id, { amount }, invoiceTable)
 
     await cloud.deploy(synth(addShopWithRepair))
-    await runReplayOfPage()
+    expect(await runCommandOf('repair', 'replay', '--yes')).toMatchObject({ code: 0 })
 
     expect(await listPublished('InvoiceCorrected')).toEqual(['wrong'])
-    const invoices = await Promise.all(Object.keys(postages).map((id) => readItem('INVOICE', id)))
+    const invoices = await Promise.all(
+      Object.keys(postages).map((id) => readItem('INVOICE', id, invoiceTable)),
+    )
     expect(invoices.map((invoice) => invoice?.['amount'])).toEqual([25, 25, undefined, 10, 20])
+
+    await cloud.clock.advance('10m')
+    const { out } = await runCommandOf('repair', 'list')
+    const dead = events.filter(({ eventId }) => out.includes(eventId))
+    expect(dead).toMatchObject([{ aggregateId: 'deleted' }])
+    expect(await runCommandOf('repair', 'drop', String(dead[0]?.eventId), '--yes')).toMatchObject({ code: 0 })
+  })
+})
+
+describe('the rebuild of a view', () => {
+  async function earn(aggregateId: string, aggregateVersion: number, points: number): Promise<void> {
+    await outbox.transact((tx) =>
+      tx.publish(pointsEarned.create({ aggregateId, aggregateVersion, data: { points } })),
+    )
+    await cloud.clock.advance('1m')
+  }
+
+  async function countReplayed(): Promise<number> {
+    const { code, out, error } = await runCommandOf('rebuild-a-view', 'replay', '--yes', '--json')
+    expect(code, error).toBe(0)
+    expect(error).toContain('other code or a former inbox may have handled the events')
+    expect(error).not.toContain('left out')
+    await cloud.clock.advance('16m')
+    return JSON.parse(out).sent
+  }
+
+  it('has a replay that sends nothing only when the view has the archived, the recent and the new events', async () => {
+    await earn('ann', 1, 100)
+    await earn('bo', 1, 7)
+    cloud.clock.jump('8d')
+    await cloud.invoke('Shop/Outbox/Sweeper', {})
+    expect(JSON.stringify((await db.scan({ TableName })).Items)).not.toContain('PointsEarned')
+    await earn('ann', 2, 20)
+    await cloud.deploy(synth(addShopWithNewView))
+    await earn('ann', 3, 3)
+
+    const endFailure = cloud.intercept(({ operation, input }, next) => {
+      if (operation !== 'TransactWriteItems' || !JSON.stringify(input).includes('CUSTOMER#bo')) return next()
+      throw new AwsError('InjectedFailure', 'The test has failed this write.')
+    })
+    expect(await countReplayed()).toBe(4)
+    endFailure()
+    expect(await countReplayed()).toBe(1)
+    expect(await countReplayed()).toBe(0)
+
+    const view = await db.scan(withoutOutboxItems({ TableName: cloud.physicalId('Shop/BalancesV2Table') }))
+    const balances = view.Items?.map(({ pk, points, lastEarned }) => [pk, points, lastEarned])
+    expect(balances?.sort()).toEqual([
+      ['CUSTOMER#ann', 123, 3],
+      ['CUSTOMER#bo', 7, 7],
+    ])
+  })
+
+  it('has a replay that fails if the outbox has no archive', async () => {
+    await cloud.deploy(synth((app) => addShopWithNewView(app, false)))
+    const { code, error } = await runCommandOf('rebuild-a-view', 'replay', '--yes')
+    expect(error).toContain('has no archive')
+    expect(code).not.toBe(0)
   })
 })

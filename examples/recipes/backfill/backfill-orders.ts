@@ -12,10 +12,14 @@ interface Backfill {
 }
 
 export async function backfillOrders(backfill: Backfill): Promise<void> {
-  const scan = withoutOutboxItems({ TableName: backfill.TableName, ConsistentRead: true })
+  const scan = withoutOutboxItems({
+    TableName: backfill.TableName,
+    ConsistentRead: true,
+    FilterExpression: 'sk = :sk AND (attribute_not_exists(backfillId) OR backfillId <> :id)',
+    ExpressionAttributeValues: { ':sk': 'ORDER', ':id': backfill.backfillId },
+  })
   for await (const { Items = [] } of paginateScan({ client: backfill.db }, scan))
-    for (const { pk, sk } of Items)
-      if (sk === 'ORDER') await backfillOrder(backfill, pk.slice('ORDER#'.length))
+    for (const { pk } of Items) await backfillOrder(backfill, pk.slice('ORDER#'.length))
 }
 
 async function backfillOrder({ outbox, db, TableName, backfillId }: Backfill, id: string): Promise<void> {

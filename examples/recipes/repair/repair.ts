@@ -4,7 +4,7 @@ import { createConsumer, Outbox } from 'serverless-outbox'
 import { invoiceCorrected, repair } from './definitions.js'
 
 const db = DynamoDBDocument.from(new DynamoDBClient())
-const TableName = process.env['OUTBOX_TABLE_NAME']
+const TableName = process.env['INVOICES_TABLE'] // the table that the faulty handler wrote to
 
 export const handler = createConsumer(
   repair,
@@ -14,8 +14,9 @@ export const handler = createConsumer(
       const right = data.price + data.postage
       const Key = { pk: `INVOICE#${aggregateId}`, sk: 'INVOICE' }
       const { Item } = await db.get({ TableName, Key, ConsistentRead: true })
-      // Without an invoice, the event is still waiting, and the fixed code will handle it.
-      if (Item?.['amount'] !== wrong || wrong === right) return
+      // Returning would hide a wrong table or key, and the inbox would skip this event in a second replay.
+      if (!Item) throw new Error('The invoice is not in INVOICES_TABLE')
+      if (Item['amount'] !== wrong || wrong === right) return
       tx.update({
         TableName,
         Key,
