@@ -1,0 +1,38 @@
+import { Outbox } from 'serverless-outbox'
+import { folderPageRequested, mailingPageRequested, noteCheckRequested } from './definitions.js'
+import { TableName } from './table.js'
+
+const outbox = Outbox.fromEnvironment()
+
+export async function startMailing(
+  listId: string,
+  issueId: string,
+  subject: string,
+  text: string,
+): Promise<void> {
+  const Key = { pk: `LIST#${listId}`, sk: `ISSUE#${issueId}` }
+  await outbox.transact(
+    async (tx) => {
+      if (await tx.get({ TableName, Key })) return // a repeated request must not start a second mailing
+      tx.put({ TableName, Item: { subject, text, ...Key } })
+      tx.publish(mailingPageRequested.create({ aggregateId: listId, data: { issueId } }))
+    },
+    { attempts: 3 },
+  )
+}
+
+export async function setKeepDays(folderId: string, keepDays: number): Promise<void> {
+  await outbox.transact((tx) => {
+    tx.put({ TableName, Item: { pk: `FOLDER#${folderId}`, sk: 'SETTINGS', keepDays } })
+    tx.publish(folderPageRequested.create({ aggregateId: folderId, data: {} }))
+  })
+}
+
+export async function createNote(folderId: string, noteId: string, text: string): Promise<void> {
+  const key = { pk: `FOLDER#${folderId}`, sk: `NOTE#${noteId}` }
+  await outbox.transact((tx) => {
+    const Item = { text, createdAt: Date.now(), ...key }
+    tx.put({ TableName, Item, ConditionExpression: 'attribute_not_exists(pk)' })
+    tx.publish(noteCheckRequested.create({ aggregateId: noteId, data: { key } }))
+  })
+}
