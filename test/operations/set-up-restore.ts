@@ -126,9 +126,8 @@ export async function setUpApp(): Promise<(version: Version) => string> {
     outbox.grantReadWrite(writer.addEnvironment('SCHEMA_VERSION', '1'))
     const pipeline = addFunction(new Stack(app, 'Ops'), 'Pipeline')
     outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
-    Stack.of(pipeline).addStackDependency(shop)
     // The runbook says that this grant can stay in another stack.
-    outbox.grantOnCall(addFunction(Stack.of(pipeline), 'SecondOnCall').role as IRole)
+    outbox.grantOnCall(addFunction(new Stack(app, 'People'), 'OnCall').role as IRole)
     if (grantsPause) outbox.grantPause(pipeline)
     return app.synth().directory
   }
