@@ -18,6 +18,7 @@ import { s3Client } from '../../../lib/archive/s3-archive.js'
 import { keptKey } from '../../../lib/dead-letter/kept-letter.js'
 import { chunk } from '../../../lib/util/collections.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
+import { passFullHour } from '../../../test/support/cloud/full-hour.js'
 import { UNATTENDED } from '../../commands/operation.js'
 import { awsClients } from '../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../commands/shared/aws/find-outbox.js'
@@ -57,9 +58,6 @@ const readCheckpoint = async () => (await new CheckpointStore(context).read()) ?
 const readLog = () => cloud.logLines(VERIFIER).join('\n')
 const keyOf = ({ aggregateId, eventId }: OutboxEvent) => ({ pk: `OUTBOX#Order#${aggregateId}`, sk: eventId })
 
-/** Lets the schedule start a run, so that it starts none during the next 50 minutes. */
-const passFullHour = () => cloud.clock.advance(3_600_000 - (cloud.clock.now() % 3_600_000) + 120_000)
-
 async function loseMail(aggregateId: string): Promise<OutboxEvent> {
   const [EventBusName, Name] = cloud.physicalId('Team/Mail/Rule').split('|')
   const event = order('Sent', aggregateId, 1)
@@ -88,7 +86,7 @@ function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6
 }
 
 it('runs each full hour, and reads a settled event only once', async () => {
-  await passFullHour()
+  await passFullHour(cloud)
   // Another full hour may have come during the set-up.
   const starts = cloud.invocations(VERIFIER).map(({ begin }) => begin)
   expect(starts.filter((at) => at.getUTCMinutes() !== 0)).toEqual([])
@@ -130,7 +128,7 @@ it('reads a dead letter again, finds its purge, and accepts a kept letter by its
 })
 
 it('keeps a loss through failed runs and a busy queue, until the command in its log repairs it', async () => {
-  await passFullHour()
+  await passFullHour(cloud)
   await loseMail('lost')
   cloud.faults.inject({ service: 'sqs', caller, kind: 'error', code: 'AccessDenied' })
   expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: false })
@@ -155,7 +153,7 @@ it('keeps a loss through failed runs and a busy queue, until the command in its 
 })
 
 it('does not overwrite the open events that a later run has saved meanwhile', async () => {
-  await passFullHour()
+  await passFullHour(cloud)
   const { summary, notes } = await runHere(async () => {
     await loseMail('raced')
     expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
@@ -199,7 +197,7 @@ it.each([
   ['scans a small table', 1_000, { events: 1, completed: true }],
   ['does not get stuck scanning a large table', 1e9, { events: 0, completed: false }],
 ])('%s for the time in which the archive was off', async (_, ItemCount, expected) => {
-  await passFullHour()
+  await passFullHour(cloud)
   await cloud.deploy(assembly(CONSUMERS, { archive: false, verify: true }))
   await publish(order('Sent', `unindexed-${ItemCount}`, 1))
   await cloud.deploy(assembly(CONSUMERS))
@@ -306,7 +304,7 @@ it('counts the events that a release discards, in an hour without any record', a
   await cloud.deploy(
     assembly(CONSUMERS.map((one) => ({ ...one, ...(one.name === 'Mail' && { isPlain: true }) }))),
   )
-  await passFullHour()
+  await passFullHour(cloud)
   await publish(order('Sent', 'discarded', 1))
   expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
   await cloud.deploy(assembly(CONSUMERS))

@@ -10,6 +10,7 @@ import { Outbox } from 'serverless-outbox'
 import * as today from 'serverless-outbox/cdk'
 import { afterAll, expect, it } from 'vitest'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
+import { passFullHour } from '../../../test/support/cloud/full-hour.js'
 import { releaseConstructs } from '../../../test/support/earlier-releases.js'
 import { addFunction } from '../commands/set-up.js'
 import { definitionOf } from '../commands/verify/definitions.js'
@@ -63,8 +64,7 @@ afterAll(async () => {
 
 it('is not completed while it can check no consumer', async () => {
   await cloud.deploy(post())
-  // No scheduled run starts in the next 50 minutes.
-  await cloud.clock.advance(3_600_000 - (cloud.clock.now() % 3_600_000) + 120_000)
+  await passFullHour(cloud)
   const [EventBusName, Name] = cloud.physicalId('Post/Mail/Rule').split('|')
   await events.send(new DisableRuleCommand({ EventBusName, Name }))
   const outbox = new Outbox({ tableName: TableName, source: 'shop', client, clock: cloud.clock })

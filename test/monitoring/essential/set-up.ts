@@ -22,6 +22,7 @@ import { onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
+import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { thingHappened } from '../../support/events.js'
 
 const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'transaction' })
@@ -103,6 +104,7 @@ export async function setUpShop(options: ShopOptions) {
     assembly: synthesise(folder, options.compact ? undefined : 'essential', options),
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
+  await avoidFullHour(cloud)
   const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)

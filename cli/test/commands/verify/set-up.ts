@@ -17,6 +17,7 @@ import { afterAll, beforeEach, expect, vi } from 'vitest'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import type { Resent } from '../../../commands/verify/resend.js'
 import type { Verification } from '../../../commands/verify/verification.js'
 import { useShortPolls } from '../erase/short-polls.js'
@@ -135,6 +136,7 @@ export async function setUp(props: Props, consumers: readonly Deployed[]) {
   const assembly = (some: readonly Deployed[], changed: TransactionalOutboxProps = {}) =>
     synth(join(folder, String(++versions)), join(folder, 'code'), { ...props, ...changed }, some)
   const cloud = await startEnforcedCloud({ assembly: assembly(consumers) })
+  await avoidFullHour(cloud)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const sqs = new SQSClient(cloud.clientConfig)
   const events = new EventBridgeClient(cloud.clientConfig)
