@@ -18,7 +18,6 @@ import { parseKeptKey } from '../../lib/dead-letter/kept-letter.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { chunk } from '../../lib/util/collections.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
-import { override } from '../support/cdk/outbox-stack.js'
 import { runInShop } from '../support/cli/run-cli.js'
 import { thingHappened } from '../support/events.js'
 
@@ -55,16 +54,10 @@ const HANDLER = `
 export interface Release {
   readonly compact: boolean
   readonly isFixed?: boolean
-  /** At the real intervals, weeks would take thousands of runs. So the keepers run every two days, and the sweeper never. */
-  readonly isSlow?: boolean
 }
 
-function synthesise(
-  folder: string,
-  names: readonly ConsumerName[],
-  { compact, isFixed, isSlow }: Release,
-): string {
-  const outdir = join(folder, `${compact}-${isFixed}-${isSlow}`)
+function synthesise(folder: string, names: readonly ConsumerName[], { compact, isFixed }: Release): string {
+  const outdir = join(folder, `${compact}-${isFixed}`)
   const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
   const env = { region: 'us-east-1' }
   const stacks = { Shop: new Stack(app, 'Shop', { env }), Books: new Stack(app, 'Books', { env }) }
@@ -87,10 +80,6 @@ function synthesise(
     const definition = defineConsumer(name, { events: [thingHappened], effects: 'transaction', order })
     outbox.addConsumer(definition, { handler, fifo, inbox: { table: outbox.table } } as never)
     outbox.table.grant(handler, 'dynamodb:UpdateItem')
-  }
-  for (const construct of isSlow ? app.node.findAll() : []) {
-    if (construct.node.id === 'KeeperSchedule') override(construct, 'ScheduleExpression', 'rate(2 days)')
-    if (construct.node.id === 'SweepSchedule') override(construct, 'State', 'DISABLED')
   }
   return app.synth().directory
 }

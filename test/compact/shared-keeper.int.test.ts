@@ -47,15 +47,15 @@ async function expectOneEffectEach(shop: Shop, names: readonly ConsumerName[], i
 
 it('keeps dead letters for 60 days, also those that SQS made, and each has one effect after a redrive', async () => {
   const names = ['Mail', 'Feed', 'Ledger'] as const
-  const release = { compact: true, isSlow: true }
+  const release = { compact: true }
   const shop = await setUpShop(names, release)
   const ids = await letSqsGiveUp(shop, 10)
   // In parts, because the local cloud must come to rest within a minute of each step.
   for (const count of IS_LONG ? Array(10).fill(99) : [5]) {
     ids.push(...(await shop.publish(count)))
-    await shop.cloud.clock.advance('2d')
+    await shop.cloud.clock.skip('2d')
   }
-  await shop.cloud.clock.advance('60d')
+  await shop.cloud.clock.skip('60d')
   for (const name of names) expect(await shop.kept(name), name).toBe(ids.length)
   await shop.deploy({ ...release, isFixed: true })
   await expectOneEffectEach(shop, names, ids)
@@ -63,27 +63,27 @@ it('keeps dead letters for 60 days, also those that SQS made, and each has one e
 
 it('switches to the compact layout and back, under traffic and with letters in the buckets', async () => {
   const names = ['Mail', 'Ledger'] as const
-  const shop = await setUpShop(names, { compact: false, isSlow: true })
+  const shop = await setUpShop(names, { compact: false })
   const ids: string[] = []
   const write = async (): Promise<void> => void ids.push(...(await shop.publish(1)))
   await write()
   for (const compact of [true, false]) {
-    await shop.cloud.clock.advance('9d')
+    await shop.cloud.clock.skip('9d')
     for (const name of names) expect(await shop.kept(name), name).toBe(ids.length)
     let changes = 0
-    await shop.deploy({ compact, isSlow: true, isFixed: false }, async () => {
+    await shop.deploy({ compact, isFixed: false }, async () => {
       if (changes++ % 10 === 0) await write()
     })
     const keepers = shop.cloud.resources('AWS::Lambda::Function').filter(({ ref }) => ref.includes('Keeper'))
     expect(keepers.map(({ ref }) => ref.includes('DeadLetterKeeper'))).toEqual([compact, compact])
   }
-  await shop.cloud.clock.advance('16d')
-  await shop.deploy({ compact: true, isSlow: true, isFixed: true })
+  await shop.cloud.clock.skip('16d')
+  await shop.deploy({ compact: true, isFixed: true })
   await expectOneEffectEach(shop, names, ids)
 })
 
 it("moves the third consumer's letters while one's bucket is denied and another's queue is flooded", async () => {
-  const shop = await setUpShop(['Mail', 'Audit', 'Feed'], { compact: true, isSlow: true })
+  const shop = await setUpShop(['Mail', 'Audit', 'Feed'], { compact: true })
   const { cloud, sqs } = shop
   const bucket = `${pathOf('Mail')}/DeadLetterBucket`
   cloud.faults.inject({
@@ -95,7 +95,8 @@ it("moves the third consumer's letters while one's bucket is denied and another'
     status: 403,
   })
   await shop.publish(3)
-  await cloud.clock.advance('7d')
+  // The flood comes an hour before these dead letters are old enough to move.
+  await cloud.clock.skip('167h')
   const QueueUrl = cloud.physicalId(`${pathOf('Audit')}/DeadLetterQueue`)
   const letter = (_: unknown, place: number) => ({
     Id: String(place),
@@ -110,7 +111,7 @@ it("moves the third consumer's letters while one's bucket is denied and another'
   cloud.listen({
     onLogLine: ({ functionName, line }) => functionName === cloud.physicalId(KEEPER) && lines.push(line),
   })
-  await cloud.clock.advance('25h')
+  await cloud.clock.skip('2h')
 
   expect([await shop.kept('Mail'), await shop.kept('Feed')]).toEqual([0, 3])
   expect(await shop.kept('Audit')).toBeGreaterThanOrEqual(3 + Math.max(0, flood - MAX_LEFT_IN_QUEUE - 10))

@@ -108,7 +108,8 @@ it('keeps dead letters unchanged for 60 days despite a crash, and deletes them a
   await cloud.clock.advance('2d')
   expect([await queued('Mail'), (await kept('Mail')).length]).toEqual([1, 1])
 
-  await cloud.clock.advance('51d')
+  await cloud.clock.advance('2d')
+  await cloud.clock.skip('49d')
   expect([await queued('Mail'), await queued('Ledger')]).toEqual([0, 0])
   expect(await kept('Mail')).toMatchObject([
     { body: BODY, sourceQueueArn: cloud.attribute('Shop/Mail/Queue', 'Arn') },
@@ -124,7 +125,7 @@ it('keeps dead letters unchanged for 60 days despite a crash, and deletes them a
     })),
   )
 
-  await cloud.clock.advance('13d')
+  await cloud.clock.skip('13d')
   expect([(await kept('Mail')).length, (await kept('Ledger')).length]).toEqual([0, 23])
 
   // With this policy, a second look would move a letter to the other queue.

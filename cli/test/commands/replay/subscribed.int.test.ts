@@ -106,7 +106,7 @@ it('reaches a FIFO queue in another stack that has just lost the event', async (
 it('takes a scheduled event by its publication, and starts at the range in the index', async () => {
   const availableAt = new Date(cloud.clock.now() + 63 * 60_000)
   await publish(orderEvent('Placed').create({ aggregateId: 'late', data: { total: 5 }, availableAt }))
-  await cloud.clock.advance('62m')
+  await cloud.clock.skip('62m')
   const since = now()
   await whileBigIsOff(() => cloud.clock.advance('7m'))
   await publish(placed('Other', 'new', 1))
@@ -157,7 +157,7 @@ it('does not repeat the outside effects of a consumer whose first deployment was
     throw new Error('Another resource failed')
   }
   await expect(cloud.deploy(next, { onChange: failOnceBillRuns })).rejects.toThrow('Another resource failed')
-  cloud.clock.jump('2h')
+  await cloud.clock.skip('2h')
   await cloud.deploy(next)
   await cloud.clock.advance('1m')
 
