@@ -7,6 +7,7 @@ import { fullDiff, ResourceImpact } from '@aws-cdk/cloudformation-diff'
 import { App, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { transformSync } from 'esbuild'
 import { defineConsumer } from 'serverless-outbox'
 import * as today from 'serverless-outbox/cdk'
 import { beforeAll, describe, expect, it } from 'vitest'
@@ -104,6 +105,18 @@ it.each(RELEASES.slice(RELEASES.indexOf('0.9.0')))(
     expect(after).toEqual(before)
   },
 )
+
+it("the manual's replacement for `tableProps` gives 0.8.0 the same table", async () => {
+  const [before, after] = [new Stack(new App(), 'Shop'), new Stack(new App(), 'Shop')]
+  const yourProps = { source: 'shop' }
+  runSample(before, readSamples('docs/guide/09-change.md', ['tableProps:']), { AttributeType, yourProps })
+  const { TransactionalOutbox } = await releaseConstructs('0.8.0')
+  const outbox = new TransactionalOutbox(after, 'Outbox', yourProps)
+  const replacement = readSamples('docs/older-releases.md', ['addGlobalSecondaryIndex'])
+  runSample(after, transformSync(replacement, { loader: 'ts' }).code, { AttributeType, outbox })
+  const tableOf = (stack: Stack) => Template.fromStack(stack).findResources('AWS::DynamoDB::GlobalTable')
+  expect(tableOf(after)).toEqual(tableOf(before))
+})
 
 it("today's guide has a stack that this test can build once it is released", () => {
   expect(logicalIds(synthesise(readSamples(GUIDE, SAMPLES), today))).toContainEqual(
