@@ -9,7 +9,10 @@ import { needsOwnProcess, testFiles } from '../../support/runner/test-files.js'
 import { checkOutPrograms } from './check-out-programs.js'
 import { type Checkout, runsElsewhere } from './runs-elsewhere.js'
 
-/** The tests of the public API and of the examples. Early releases have the consumer's tests in `inbox`. */
+/**
+ * The tests of the public API and of the examples. Early releases have the consumer's tests in `inbox`. `test/patterns`
+ * is left out, because it tests the manual's advice, and would add minutes for each release.
+ */
 const PUBLIC_TEST =
   /^test\/(event|outbox|other-libraries|consumer|inbox|testing|examples|orders|recipes)\/.+\.test\.ts$/
 
