@@ -10,10 +10,16 @@ export interface Timer {
   readonly failsUntil: number
 }
 
-export const timerDue: EventDefinition<'TimerDue', z.ZodType<Timer, Timer>> = defineEvent('TimerDue', {
+const schema: z.ZodType<Timer, Timer> = z.object({
+  dueAt: z.number(),
+  later: z.array(z.number()).readonly(),
+  failsUntil: z.number(),
+})
+
+export const timerDue: EventDefinition<'TimerDue', typeof schema> = defineEvent('TimerDue', {
   version: 1,
   aggregateType: 'Timer',
-  schema: z.object({ dueAt: z.number(), later: z.array(z.number()).readonly(), failsUntil: z.number() }),
+  schema,
 })
 
 export const timers: ConsumerDefinition<typeof timerDue, 'transaction', undefined, false> = defineConsumer(
