@@ -1,4 +1,4 @@
-import { readFile, writeFile } from 'node:fs/promises'
+import { appendFile, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { codeBlocks } from '../../test/support/docs/pages.js'
 import { npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
@@ -15,12 +15,14 @@ export const TESTS = [
 ]
 /** Has the tests that need a certain runner. */
 const RUNNERS_PAGE = 'docs/testing.md'
+const ADDED_TO = /Add this test to `([\w.-]+)`:$/
 
 /** Builds the app of the tutorial, which the pages about testing build on. */
 export async function synthesiseTutorial(trial: Trial): Promise<string> {
   const { folder, repository } = trial
   await npmInstall(folder, ['esbuild', 'tsx', 'zod'].map(testedVersion))
-  await pasteCodeBlocks(trial, TUTORIAL_PAGE)
+  // The page about testing gives the writer a timer.
+  for (const page of [TUTORIAL_PAGE, TESTING_PAGE]) await pasteCodeBlocks(trial, page)
   await runCommand(join(repository, 'node_modules/.bin/cdk'), ['synth', '--quiet'], { cwd: folder })
   return 'the app of the tutorial synthesises'
 }
@@ -30,7 +32,7 @@ export async function runVitest(trial: Trial): Promise<string> {
   const [, vitest] = /npm install --save-dev (vitest[^`]*)/.exec(page) ?? []
   if (vitest === undefined) throw new Error(`${TESTING_PAGE} does not say how to install vitest`)
   await npmInstall(trial.folder, vitest.split(' '))
-  for (const path of [TESTING_PAGE, RUNNERS_PAGE]) await pasteCodeBlocks(trial, path)
+  await pasteCodeBlocks(trial, RUNNERS_PAGE)
   // The Jest projects in the subfolders have tests of the same names.
   const tests = [...TESTS, 'fixture.test.ts', '--exclude', '*/**']
   await runCommand('npx', ['--no-install', 'vitest', 'run', ...tests], {
@@ -46,6 +48,9 @@ export async function pasteCodeBlocks(
   page: string,
   edit = (code: string): string => code,
 ): Promise<void> {
-  for (const { file, code } of codeBlocks(join(repository, page)))
+  for (const { file, before, code } of codeBlocks(join(repository, page))) {
+    const [, addedTo] = ADDED_TO.exec(before) ?? []
     if (file !== undefined) await writeFile(join(folder, file), edit(code))
+    else if (addedTo !== undefined) await appendFile(join(folder, addedTo), edit(code))
+  }
 }
