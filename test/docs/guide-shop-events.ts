@@ -13,6 +13,11 @@ export const orderPaid = defineEvent('OrderPaid', {
   schema: z.object({ total: z.number().optional() }),
 })
 
+const withoutData = { version: 1, aggregateType: 'Order', schema: z.object({}) } as const
+export const orderCancelled = defineEvent('OrderCancelled', withoutData)
+export const reminderDue = defineEvent('ReminderDue', withoutData)
+export const invoiceIssued = defineEvent('InvoiceIssued', { ...withoutData, aggregateType: 'Invoice' })
+
 export const books = defineConsumer('Books', { events: [orderPaid], effects: 'transaction' })
 export const gifts = defineConsumer('Gifts', { events: [orderPlaced], effects: 'transaction' })
 export const mail = defineConsumer('Mail', { events: [orderPlaced], effects: 'outside' })

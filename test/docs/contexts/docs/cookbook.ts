@@ -1,3 +1,5 @@
+import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { type ConsumerDefinition, defineEvent, type Transaction } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -23,3 +25,5 @@ export declare const tableStreamArn: string
 export declare const companyBusArn: string
 export declare const deadLetterQueue: Queue
 export declare const shipping: ConsumerDefinition
+export declare const notices: TableV2
+export declare const reminderFunction: IFunction

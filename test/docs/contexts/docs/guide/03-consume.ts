@@ -5,6 +5,8 @@ export { invoiceIssued, outbox, shippingFunction } from '../consumers.js'
 export { orderPlaced } from '../order-writer.js'
 export { topic } from '../sources.js'
 
+export declare const billingFunction: IFunction
+export declare const mailFunction: IFunction
 export declare const giftFunction: IFunction
 export declare const shipments: TableV2
 export declare function sendReceipt(

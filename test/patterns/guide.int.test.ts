@@ -1,0 +1,186 @@
+import { compileFunction } from 'node:vm'
+import { beforeAll, describe, expect, it } from 'vitest'
+import { orderPacked } from '../../examples/recipes/compensation/definitions.js'
+import { orderCancelled, orderPaid, orderPlaced, reminderDue } from '../docs/guide-shop-events.js'
+import { sampleWith } from '../docs/stack-samples.js'
+import type { Failure } from './fake-provider.js'
+import { COOKBOOK, setUpGuide } from './set-up-guide.js'
+
+const weekend = await setUpGuide()
+const { cloud, provider } = weekend
+
+const countEffects = (kind: string, id: string): number =>
+  provider.effects(kind).filter(({ reference }) => reference === id).length
+
+const countEvents = (type: string, id: string): number =>
+  weekend.published(type).filter(({ metadata }) => metadata.aggregateId === id).length
+
+const place = (aggregateId: string): Promise<void> =>
+  weekend.publish(orderPlaced, { aggregateId, aggregateVersion: 1, data: { total: 20 } })
+
+describe('the compensation recipe', () => {
+  const BOOKED = { outcome: 'booked', bookings: 1, CourierBooked: 1, OrderCancelled: 0 }
+  const CANCELLED = { outcome: 'cancelled', bookings: 0, CourierBooked: 0, OrderCancelled: 1 }
+
+  const pack = (aggregateId: string, events = 1): Promise<void> =>
+    weekend.transact((tx) => {
+      tx.put({ Item: { pk: `ORDER#${aggregateId}`, sk: 'ORDER', version: 1 } })
+      for (let count = 0; count < events; count++)
+        tx.publish(orderPacked.create({ aggregateId, aggregateVersion: 1, data: {} }))
+    })
+
+  async function resultOf(id: string): Promise<object> {
+    const [order] = await weekend.items(`ORDER#${id}`, 'Shop/Outbox/Table')
+    return {
+      outcome: order?.['outcome'],
+      bookings: countEffects('bookings', id),
+      CourierBooked: countEvents('CourierBooked', id),
+      OrderCancelled: countEvents('OrderCancelled', id),
+    }
+  }
+
+  it('books once for two events of an order, although the first responses are lost', async () => {
+    const lost = provider.fail('bookings', { takesEffect: true })
+    await pack('twice', 2)
+    await weekend.endAfter('1m', lost)
+    expect(await resultOf('twice')).toEqual(BOOKED)
+  })
+
+  it("keeps a refused order cancelled, although the inbox's record fails and the courier would now accept", async () => {
+    const refusal = provider.fail('bookings', { only: 'POST', status: 422 })
+    const unrecorded = weekend.failInboxRecord('Shop/Book')
+    await pack('refused')
+    await weekend.endAfter('15m', refusal, unrecorded)
+    expect(await resultOf('refused')).toEqual(CANCELLED)
+  })
+
+  it('deletes a booking that the courier completes after the order was cancelled', async () => {
+    const refusal = provider.fail('bookings', { only: 'POST', status: 422 })
+    await pack('slow')
+    refusal.end()
+    await cloud.clock.skip('2m')
+    await fetch(`${provider.url}/bookings`, { method: 'POST', body: '{"reference":"slow"}' })
+    await cloud.clock.skip('15m')
+    expect(await resultOf('slow')).toEqual(CANCELLED)
+  })
+
+  it('cancels during a failure of three hours, and deletes a booking whose response was lost', async () => {
+    const lost = provider.fail('bookings', { takesEffect: true })
+    await pack('outage')
+    await cloud.clock.skip('80m')
+    expect.soft(await resultOf('outage')).toEqual({ ...CANCELLED, bookings: 1 })
+    await weekend.endAfter('100m', lost)
+    expect(await resultOf('outage')).toEqual(CANCELLED)
+  })
+
+  it('gives each order one outcome when its dead letter is redriven on the third day', async () => {
+    const failures = [
+      provider.fail('bookings', { only: '"given-up"' }),
+      weekend.failWrites('Shop/Book', 'ORDER#unsaved', 'outcome'),
+      weekend.failInboxRecord('Shop/Book'),
+    ]
+    for (const id of ['given-up', 'unsaved', 'unrecorded']) await pack(id)
+    await weekend.endAfter('3d', ...failures)
+    await weekend.redrive('Booking')
+    expect(await resultOf('given-up')).toEqual(CANCELLED)
+    expect(await resultOf('unsaved')).toEqual(CANCELLED)
+    expect(await resultOf('unrecorded')).toEqual(BOOKED)
+  })
+})
+
+describe("the cookbook's reminder", () => {
+  const runInWriter = (text: string, id: string): Promise<void> =>
+    weekend.transact((tx) =>
+      compileFunction(sampleWith(COOKBOOK, text), ['tx', 'id', 'reminderDue'])(tx, id, reminderDue),
+    )
+  const remind = (id: string): Promise<void> => runInWriter('reminderDue.create', id)
+  const cancel = (id: string): Promise<void> => runInWriter('tx.delete({ Key', id)
+  const notices = async (prefix: string): Promise<unknown[]> =>
+    (await weekend.items(`NOTICE#${prefix}`)).map(({ pk }) => String(pk).replace('NOTICE#', ''))
+
+  it('takes effect once and on time, unless it was cancelled, moved or debounced', async () => {
+    for (const id of ['a-kept', 'a-cancelled', 'a-moved']) await remind(id)
+    for (let change = 0; change < 3; change++) await remind('a-debounced')
+    await cloud.clock.skip('2h')
+    await cancel('a-cancelled')
+    await remind('a-moved')
+
+    await cloud.clock.skip('69h')
+    expect(await notices('a')).toEqual([])
+    await cloud.clock.skip('2h')
+    expect(await notices('a')).toEqual(['a-debounced', 'a-kept'])
+    await cloud.clock.skip('2h')
+    expect(await notices('a')).toEqual(['a-debounced', 'a-kept', 'a-moved'])
+  })
+
+  it('can still be cancelled while its handler fails, and survives a redrive on the third day', async () => {
+    const short = ['b-retried', 'b-cancelled'].map((id) =>
+      weekend.failWrites('Shop/Reminders', `NOTICE#${id}`),
+    )
+    const long = weekend.failWrites('Shop/Reminders', 'NOTICE#b-redriven')
+    for (const id of ['b-retried', 'b-cancelled', 'b-redriven']) await remind(id)
+    await cloud.clock.skip('73h')
+    await cancel('b-cancelled')
+    await weekend.endAfter('2h', ...short)
+    expect(await notices('b')).toEqual(['b-retried'])
+
+    await weekend.endAfter('3d', long)
+    await weekend.redrive('Reminders')
+    expect(await notices('b')).toEqual(['b-redriven', 'b-retried'])
+  })
+})
+
+describe("the guide's consumers, when `OrderPlaced` fails for three hours or until a redrive on the third day", () => {
+  const ORDERS = ['open', 'calm', 'retried', 'redriven']
+
+  async function payAndCancel(aggregateId: string): Promise<void> {
+    await weekend.publish(orderPaid, { aggregateId, aggregateVersion: 2, data: {} })
+    await weekend.publish(orderCancelled, { aggregateId, aggregateVersion: 3, data: {} })
+  }
+
+  const failPlacing = (id: string): Failure[] => [
+    weekend.failWrites('Shop/Billing', id, 'InvoiceIssued'),
+    weekend.failWrites('Shop/OrderList', id, '"placed"'),
+    weekend.failWrites('Shop/Stock', id, '"reserved"'),
+  ]
+
+  beforeAll(async () => {
+    const short = failPlacing('retried')
+    const long = failPlacing('redriven')
+    for (const id of ORDERS) await place(id)
+    for (const id of ['calm', 'retried']) await payAndCancel(id)
+    await weekend.endAfter('3h', ...short)
+    await weekend.endAfter('3d', ...long)
+    await payAndCancel('redriven')
+    for (const consumer of ['Billing', 'OrderList', 'Stock']) await weekend.redrive(consumer)
+  })
+
+  it('each order gets one invoice', () => {
+    for (const id of ORDERS) expect(countEvents('InvoiceIssued', id), id).toBe(1)
+  })
+
+  it('the list shows each paid order as paid', async () => {
+    const list = Object.fromEntries((await weekend.items('ORDERS')).map(({ sk, status }) => [sk, status]))
+    expect(list).toEqual({ open: 'placed', calm: 'paid', retried: 'paid', redriven: 'paid' })
+  })
+
+  it('only the order that was not cancelled keeps its stock', async () => {
+    expect(await weekend.items('STOCK#')).toMatchObject([{ reservedCount: 1 }])
+  })
+})
+
+describe("the guide's receipt", () => {
+  it("is sent once, although the inbox's record fails", async () => {
+    const failure = weekend.failInboxRecord('Shop/Mail')
+    await place('mailed')
+    await weekend.endAfter('1m', failure)
+    expect(countEffects('mails', 'mailed')).toBe(1)
+  })
+
+  it('is sent once if every response is lost, because the retries end before the provider forgets the key', async () => {
+    const lost = provider.fail('mails', { takesEffect: true })
+    await place('unanswered')
+    await weekend.endAfter('25h', lost)
+    expect(countEffects('mails', 'unanswered')).toBe(1)
+  })
+})

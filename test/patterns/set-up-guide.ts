@@ -1,0 +1,75 @@
+// Builds one stack from the blocks of the guide and the cookbook, and from the compensation recipe.
+
+import { Duration } from 'aws-cdk-lib'
+import { type ConsumerDefinition, defineConsumer } from 'serverless-outbox'
+import type { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { addCourierBooking } from '../../examples/recipes/compensation/stack.js'
+import {
+  invoiceIssued,
+  orderCancelled,
+  orderPaid,
+  orderPlaced,
+  reminderDue,
+} from '../docs/guide-shop-events.js'
+import { runSample, sampleWith } from '../docs/stack-samples.js'
+import { type BadWeekend, setUpBadWeekend } from './bad-weekend.js'
+import { addGuideStack, pageFunction } from './guide-stack.js'
+
+export const COOKBOOK = 'docs/cookbook.md'
+const CONSUME = 'docs/guide/03-consume.md'
+const ORDER = 'docs/guide/05-order.md'
+
+const EVENTS = { invoiceIssued, orderCancelled, orderPaid, orderPlaced, reminderDue }
+
+/** The names that each page gives to a consumer's definition, its handler and its function. */
+const CONSUMERS = [
+  [CONSUME, 'mail', 'mailHandler', 'mailFunction'],
+  [CONSUME, 'billing', 'billingHandler', 'billingFunction'],
+  [ORDER, 'orderList', 'handler', 'listFunction'],
+  [ORDER, 'stock', 'stockHandler', 'stockFunction'],
+  [COOKBOOK, 'reminders', 'reminderHandler', 'reminderFunction'],
+] as const
+
+/** A function's path is its consumer's name, as in `Shop/Mail`. */
+export function setUpGuide(): Promise<BadWeekend> {
+  return setUpBadWeekend((app, providerUrl) => {
+    const { stack, outbox, table } = addGuideStack(app)
+    addCourierBooking(outbox, providerUrl)
+    for (const [page, name, exported, functionName] of CONSUMERS) {
+      const code = sampleWith(page, `const ${name} = defineConsumer`)
+      const [call] = /defineConsumer\([^)]*\)/.exec(code) ?? []
+      const definition = runSample<ConsumerDefinition>(stack, `return ${call}`, { defineConsumer, ...EVENTS })
+      runSample(stack, sampleWith(page, `addConsumer(${name},`), {
+        outbox: withShorterRetries(outbox),
+        table,
+        notices: table,
+        [name]: definition,
+        [functionName]: pageFunction(stack, definition.name, assumedCode(providerUrl) + code, exported),
+      })
+    }
+  })
+}
+
+/** Unless a page sets `retry`, an event becomes a dead letter after four hours. That saves most of a day's tries. */
+function withShorterRetries(outbox: TransactionalOutbox): object {
+  return {
+    addConsumer: (definition: ConsumerDefinition, props: { readonly handler: never }) =>
+      outbox.addConsumer(definition, { retry: { giveUpAfter: Duration.hours(4) }, ...props }),
+    grantWrite: outbox.grantWrite.bind(outbox),
+    grantReadWrite: outbox.grantReadWrite.bind(outbox),
+  }
+}
+
+function assumedCode(providerUrl: string): string {
+  return `
+    import { createConsumer, defineConsumer, Outbox } from 'serverless-outbox'
+    import { ${Object.keys(EVENTS)} } from '../docs/guide-shop-events.js'
+
+    async function sendReceipt(reference, { idempotencyKey }) {
+      const headers = { 'Idempotency-Key': idempotencyKey }
+      const response = await fetch('${providerUrl}/mails', { method: 'POST', headers, body: JSON.stringify({ reference }) })
+      await response.text()
+      if (!response.ok) throw new Error('The provider responded with ' + response.status)
+    }
+  `
+}
