@@ -1,5 +1,5 @@
 import { compileFunction } from 'node:vm'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { orderPacked } from '../../examples/recipes/compensation/definitions.js'
 import { orderCancelled, orderPaid, orderPlaced, reminderDue } from '../docs/guide-shop-events.js'
 import { sampleWith } from '../docs/stack-samples.js'
@@ -130,8 +130,8 @@ describe("the cookbook's reminder", () => {
   })
 })
 
-describe("the guide's consumers, when `OrderPlaced` fails for three hours or until a redrive on the third day", () => {
-  const ORDERS = ['open', 'calm', 'retried', 'redriven']
+describe("the guide's billing, list and undo", () => {
+  const PAID_AND_CANCELLED = { invoices: 1, listed: 'paid', reserved: 0 }
 
   async function payAndCancel(aggregateId: string): Promise<void> {
     await weekend.publish(orderPaid, { aggregateId, aggregateVersion: 2, data: {} })
@@ -144,28 +144,39 @@ describe("the guide's consumers, when `OrderPlaced` fails for three hours or unt
     weekend.failWrites('Shop/Stock', id, '"reserved"'),
   ]
 
-  beforeAll(async () => {
-    const short = failPlacing('retried')
-    const long = failPlacing('redriven')
-    for (const id of ORDERS) await place(id)
-    for (const id of ['calm', 'retried']) await payAndCancel(id)
-    await weekend.endAfter('3h', ...short)
-    await weekend.endAfter('3d', ...long)
+  async function resultOf(id: string): Promise<object> {
+    const [stock] = await weekend.items('STOCK#')
+    const entry = (await weekend.items('ORDERS')).find(({ sk }) => sk === id)
+    return {
+      invoices: countEvents('InvoiceIssued', id),
+      listed: entry?.['status'],
+      reserved: stock?.['reservedCount'] ?? 0,
+    }
+  }
+
+  it('count each event once', async () => {
+    await place('calm')
+    expect(await resultOf('calm')).toEqual({ invoices: 1, listed: 'placed', reserved: 1 })
+    await payAndCancel('calm')
+    expect(await resultOf('calm')).toEqual(PAID_AND_CANCELLED)
+  })
+
+  it('are right if `OrderPlaced` fails for three hours, and later events overtake it', async () => {
+    const failures = failPlacing('retried')
+    await place('retried')
+    await cloud.clock.skip('175m')
+    await payAndCancel('retried')
+    await weekend.endAfter('5m', ...failures)
+    expect(await resultOf('retried')).toEqual(PAID_AND_CANCELLED)
+  })
+
+  it('are right if `OrderPlaced` is redriven on the third day, after the later events', async () => {
+    const failures = failPlacing('redriven')
+    await place('redriven')
+    await weekend.endAfter('3d', ...failures)
     await payAndCancel('redriven')
-    for (const consumer of ['Billing', 'OrderList', 'Stock']) await weekend.redrive(consumer)
-  })
-
-  it('each order gets one invoice', () => {
-    for (const id of ORDERS) expect(countEvents('InvoiceIssued', id), id).toBe(1)
-  })
-
-  it('the list shows each paid order as paid', async () => {
-    const list = Object.fromEntries((await weekend.items('ORDERS')).map(({ sk, status }) => [sk, status]))
-    expect(list).toEqual({ open: 'placed', calm: 'paid', retried: 'paid', redriven: 'paid' })
-  })
-
-  it('only the order that was not cancelled keeps its stock', async () => {
-    expect(await weekend.items('STOCK#')).toMatchObject([{ reservedCount: 1 }])
+    for (const consumer of ['OrderList', 'Billing', 'Stock']) await weekend.redrive(consumer)
+    expect(await resultOf('redriven')).toEqual(PAID_AND_CANCELLED)
   })
 })
 
