@@ -166,7 +166,7 @@ describe('the size of a transaction', () => {
     await expect(write(101)).rejects.toMatchObject({
       code: 'TOO_MANY_ITEMS',
       message:
-        'The transaction has 101 actions, including its events; at most 100 are allowed. Split the change, or publish fewer events',
+        'The transaction has 101 actions, including its events; at most 100 are allowed. Split the change, or publish fewer events. To change many items, see docs/recipes/fan-out.md',
       details: { actual: 101, maximum: 100 },
     })
     expect(requests()).toHaveLength(1)

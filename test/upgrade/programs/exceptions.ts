@@ -197,4 +197,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.9.0'],
     edits: [['outbox/reads.unit', /(tx\.update\(.+\))\),\n.+'INVALID_CONFIGURATION',\n.+/, "[$1, $1]), 'DUPLICATE_KEY', /Merge them/,"]],
   },
+  {
+    why: 'A message now links to a recipe.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [['outbox/size-limits.unit', 'publish fewer events', 'publish fewer events. To change many items, see docs/recipes/fan-out.md']],
+  },
+  {
+    why: 'A message now links to a recipe.',
+    releases: ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'],
+    edits: [['outbox/preflight.unit', 'publish fewer events', 'publish fewer events. To change many items, see docs/recipes/fan-out.md']],
+  },
 ]
