@@ -10,9 +10,11 @@ export function electroDbShop({ documents, tableName: table }: Pick<WriterTools,
       attributes: {
         orderId: { type: 'string', required: true },
         total: { type: 'number', required: true },
+        status: { type: 'string', default: 'open' },
       },
       indexes: {
         byId: { pk: { field: 'pk', composite: ['orderId'] }, sk: { field: 'sk', composite: [] } },
+        byStatus: { index: 'gsi1', pk: { field: 'gsi1pk', composite: ['status'] } },
       },
     },
     { table, client: documents },

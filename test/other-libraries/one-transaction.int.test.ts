@@ -4,6 +4,7 @@ import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { PutTransaction } from 'dynamodb-toolbox/entity/actions/transactPut'
 import { Outbox } from 'serverless-outbox'
 import { afterAll, describe, expect, it } from 'vitest'
+import { sampleWith } from '../docs/stack-samples.js'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { documentClientWriter } from './document-client-writer.js'
 import { electroDbShop, electroDbWriter } from './electrodb-writer.js'
@@ -104,6 +105,27 @@ it("ElectroDB's parameters work in `transact`, with their condition and an idemp
   for (const _ of [1, 2]) await place('1')
   await expect(place('2')).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
   expect(await itemsOf(placed.orderId)).toHaveLength(2)
+})
+
+it("the page's ElectroDB update after `tx.get` pays an order once, and changes its derived index key", async () => {
+  const shop = electroDbShop({ documents, tableName })
+  const { orderId, total } = newOrder()
+  const sample = sampleWith('docs/other-libraries.md', 'tx.update')
+  const run = new Function(`return async ({ outbox, shop, orderId, events }) => { ${sample} }`)()
+  const pay = () =>
+    run({ outbox, shop, orderId, events: [orderPlaced.create({ aggregateId: orderId, data: { total } })] })
+  await expect(pay()).rejects.toThrow('cannot be paid')
+
+  await shop.entities.order.create({ orderId, total }).go()
+  const results = await Promise.allSettled([pay(), pay()])
+  expect(results.filter(({ status }) => status === 'rejected')).toMatchObject([
+    { reason: { message: 'The order cannot be paid' } },
+  ])
+  const items = await itemsOf(orderId)
+  expect(items).toHaveLength(2)
+  expect(items).toContainEqual(
+    expect.objectContaining({ status: 'paid', gsi1pk: expect.stringContaining('status_paid') }),
+  )
 })
 
 it("dynamodb-toolbox's parameters work in `transact`, with an idempotency key", async () => {

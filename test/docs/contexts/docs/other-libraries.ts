@@ -20,12 +20,17 @@ export declare const TableName: string
 export declare const Item: Record<string, unknown>
 export declare const events: readonly OutboxEvent[]
 export declare const idempotency: Idempotency
+export declare const orderId: string
 export declare const token: string
 export declare const placed: { readonly orderId: string; readonly total: number }
 
 const order = new Entity({
   model: { entity: 'order', service: 'shop', version: '1' },
-  attributes: { orderId: { type: 'string', required: true }, total: { type: 'number', required: true } },
+  attributes: {
+    orderId: { type: 'string', required: true },
+    total: { type: 'number', required: true },
+    status: { type: 'string' },
+  },
   indexes: { byId: { pk: { field: 'pk', composite: ['orderId'] }, sk: { field: 'sk', composite: [] } } },
 })
 /** An ElectroDB service. */
