@@ -1,6 +1,6 @@
 import { inspect } from 'node:util'
 import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
-import { DeleteCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { DeleteCommand, NumberValue, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -95,6 +95,17 @@ describe('a put of an item that was read', () => {
     const before = await read()
     await outbox.transact(raise)
     expect(await read()).toEqual({ ...before, n: { N: '1' }, obRevision: { S: obRevision } })
+  })
+
+  it('keeps a long decimal beside a changed member of a map, if the client has `wrapNumbers`', async () => {
+    const rate = NumberValue.from('0.12345678901234567890123456789')
+    const { outbox, client, stored } = await setUp({ price: { rate } })
+    client.config.translateConfig = { unmarshallOptions: { wrapNumbers: true } }
+    await outbox.transact(async (tx) => {
+      const item = await tx.get<{ price: object }>({ Key })
+      tx.put({ Item: { ...item, price: { ...item?.price, unit: 'kg' } } })
+    })
+    expect(await stored(Key)).toMatchObject({ price: { rate, unit: 'kg' } })
   })
 
   it('can add, compare and remove 100 attributes, or 390 KB', async () => {

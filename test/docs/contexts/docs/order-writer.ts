@@ -12,4 +12,8 @@ export const orderPlaced = defineEvent('OrderPlaced', {
   aggregateType: 'Order',
   schema: z.object({ total: z.number() }),
 })
-export declare const webhook: { readonly id: string; readonly paymentId: string }
+export const paymentReceived = defineEvent('PaymentReceived', {
+  version: 1,
+  aggregateType: 'Order',
+  schema: z.object({ cents: z.number() }),
+})

@@ -1,0 +1,33 @@
+// The two calls that the recipe needs from a payment provider. Replace them with calls of your provider's SDK.
+
+import * as z from 'zod'
+
+const { PAYMENT_URL, PAYMENT_API_KEY } = process.env
+if (!PAYMENT_URL || !PAYMENT_API_KEY) throw new Error('Set PAYMENT_URL and PAYMENT_API_KEY on this function')
+
+const headers = { Authorization: `Bearer ${PAYMENT_API_KEY}`, 'Content-Type': 'application/json' }
+const charge = z.object({ id: z.string() })
+
+export type Payment = { outcome: 'paid'; chargeId: string } | { outcome: 'declined' }
+
+export async function createCharge(reference: string, customerId: string, cents: number): Promise<Payment> {
+  const response = await fetch(`${PAYMENT_URL}/charges`, {
+    method: 'POST',
+    headers: { ...headers, 'Idempotency-Key': `charge-${reference}` },
+    body: JSON.stringify({ reference, customerId, cents }),
+    signal: AbortSignal.timeout(5_000),
+  })
+  if (response.status === 402) return { outcome: 'declined' }
+  if (!response.ok) throw new Error(`Creating a charge failed with status ${response.status}`)
+  return { outcome: 'paid', chargeId: charge.parse(await response.json()).id }
+}
+
+export async function findCharge(reference: string): Promise<Payment | undefined> {
+  const response = await fetch(`${PAYMENT_URL}/charges?${new URLSearchParams({ reference })}`, {
+    headers,
+    signal: AbortSignal.timeout(5_000),
+  })
+  if (!response.ok) throw new Error(`Searching for a charge failed with status ${response.status}`)
+  const [found] = z.array(charge).parse(await response.json())
+  return found && { outcome: 'paid', chargeId: found.id }
+}
