@@ -69,8 +69,8 @@ function Row({ line, now, openedId, open, run }: RowProps): JSX.Element {
       <th scope="row">
         <button type="button" class="link" aria-expanded={eventId === openedId} onClick={() => open(eventId)}>
           {type}
-        </button>
-        {similar > 0 && <span class="note"> and {similar} similar</span>}
+        </button>{' '}
+        {similar > 0 && <span class="note">and {similar} similar</span>}
       </th>
       <td class="aggregate" title={aggregate}>
         {aggregate}

@@ -16,6 +16,7 @@ interface PipelineProps {
 export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): JSX.Element {
   const { name, title, table, relay, sweeper, bus, deadLetters } = outbox
   const since = (at: number): string => ageText(Math.max(0, Math.round((now - at) / 1_000)))
+  const nothingPending = table.scheduled > 0 ? 'only scheduled events wait' : 'nothing waits to be sent'
   return (
     <section class="outbox" aria-labelledby={`outbox-${name}`}>
       <div>
@@ -42,7 +43,7 @@ export function Pipeline({ outbox, namesBus, now, run, open }: PipelineProps): J
         >
           <p class="note">
             {table.oldestPendingAt === null
-              ? 'nothing waits to be sent'
+              ? nothingPending
               : `the oldest has waited ${since(table.oldestPendingAt)}`}
           </p>
           <p class="note">

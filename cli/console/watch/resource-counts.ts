@@ -35,7 +35,7 @@ export class FunctionCounts {
   }
 }
 
-/** Caches the number of messages in each queue. A queue is read again only after it has changed. */
+/** Caches the number of messages in each queue. An empty queue is read again only after it has changed. */
 export class QueueDepths {
   readonly #clients: AwsClients
   readonly #depths = new Map<string, number | null>()
@@ -58,6 +58,8 @@ export class QueueDepths {
 
   /** @throws the SDK's error. A queue that did not respond is asked again next time. */
   async refresh(): Promise<void> {
+    // Messages expire without any call, for example during a skip.
+    for (const [url, depth] of this.#depths) if (depth) this.#changed.add(url)
     const urls = [...this.#changed]
     this.#changed.clear()
     await Promise.all(urls.map((url) => this.#fetchDepth(url)))
