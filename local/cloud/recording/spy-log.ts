@@ -118,7 +118,7 @@ export type InvocationChange =
       readonly at: Date
     }
 
-/** What a function logged with one call, such as an error with its stack trace. @internal */
+/** What a function logged with one call, such as an error with its stack trace. */
 export interface LogWrite {
   readonly text: string
   readonly isStderr: boolean
