@@ -3,7 +3,13 @@ import { orderList } from './definitions.js'
 
 export const handler = createConsumer(orderList, {
   OrderPlaced: (event, tx) => saveFields(event, tx, { ...event.data, paid: false }),
-  OrderPaid: (event, tx) => saveFields(event, tx, { paid: true }),
+  // A paid order stays paid, so this event sets its field however late it comes.
+  OrderPaid: ({ aggregateId }, tx) =>
+    tx.update({
+      Key: { pk: `LIST#${aggregateId}`, sk: 'LIST' },
+      UpdateExpression: 'SET paid = :paid',
+      ExpressionAttributeValues: { ':paid': true },
+    }),
   OrderBackfilled: (event, tx) => saveFields(event, tx, event.data),
 })
 

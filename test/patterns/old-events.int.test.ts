@@ -1,0 +1,66 @@
+// The pages' views get events whose `order` is 'old'. A second event with the same version stands for a replayed one
+// whose record in the inbox has expired.
+
+import { compileFunction } from 'node:vm'
+import { ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { transformSync } from 'esbuild'
+import { createConsumer, defineConsumer, type OutboxEvent, withoutOutboxItems } from 'serverless-outbox'
+import { expect, it, vi } from 'vitest'
+import { orderBackfilled, orderList } from '../../examples/recipes/backfill/definitions.js'
+import { balances, pointsEarned } from '../../examples/recipes/rebuild-a-view/definitions.js'
+import { ENVIRONMENT } from '../../lib/environment.js'
+import { eventBatch, failures } from '../consumer/set-up.js'
+import { orderCancelled, orderPaid, orderPlaced } from '../docs/guide-shop-events.js'
+import { codeBlocks } from '../support/docs/pages.js'
+import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { capturedOutput } from '../support/output.js'
+
+capturedOutput()
+const engine = useDynamoDbEngine()
+
+const at = (aggregateVersion: number) => ({ aggregateId: '1', aggregateVersion })
+
+/** Gives the events to the page's own handler, one at a time. `given` has the names that its block takes for granted. */
+async function viewAfter(page: string, given: object, events: OutboxEvent[]): Promise<unknown> {
+  const { client, tableName: TableName } = await engine.table()
+  vi.stubEnv(ENVIRONMENT.inboxTableName, TableName)
+  vi.stubEnv(ENVIRONMENT.consumerQueueUrl, 'unused')
+  vi.stubEnv(ENVIRONMENT.consumerDeadLetterQueueUrl, 'unused')
+  vi.stubEnv(ENVIRONMENT.holdDeadlineSeconds, '3600')
+  vi.stubEnv(ENVIRONMENT.holdRetrySeconds, '1')
+  const block = codeBlocks(page).find(({ code }) => code.includes('export const handler ='))
+  const source = `${block?.code.replace(/^import .*|^export /gm, '')}\nreturn handler`
+  const scope = {
+    ...given,
+    createConsumer: (definition: never, handlers: never) =>
+      createConsumer(definition, handlers, { client } as never),
+  }
+  const { code } = transformSync(source, { loader: 'ts' })
+  const handler = compileFunction(code, Object.keys(scope))(...Object.values(scope))
+  for (const event of events) expect(await handler(eventBatch(event))).toEqual(failures())
+  return (await client.send(new ScanCommand(withoutOutboxItems({ TableName })))).Items
+}
+
+it("the guide's list keeps an order paid if `OrderPlaced` is handled again", async () => {
+  const view = await viewAfter('docs/guide/05-order.md', { defineConsumer, orderPlaced, orderPaid }, [
+    orderPlaced.create({ ...at(1), data: { total: 20 } }),
+    orderPaid.create({ ...at(2), data: {} }),
+    orderPlaced.create({ ...at(1), data: { total: 20 } }),
+  ])
+  expect(view).toMatchObject([{ status: 'paid' }])
+})
+
+it('a rebuilt view counts no points twice if its replay is repeated', async () => {
+  const events = [1, 2, 1, 2].map((version) => pointsEarned.create({ ...at(version), data: { points: 10 } }))
+  const view = await viewAfter('docs/recipes/rebuild-a-view.md', { balances }, events)
+  expect(view).toMatchObject([{ points: 20 }])
+})
+
+it('a backfilled view keeps a payment if an event without a handler overtakes it and the backfill', async () => {
+  const view = await viewAfter('docs/recipes/backfill.md', { orderList }, [
+    orderCancelled.create({ ...at(6), data: {} }),
+    orderBackfilled.create({ ...at(4), data: { total: 20, paid: false } }),
+    orderPaid.create({ ...at(5), data: {} }),
+  ])
+  expect(view).toMatchObject([{ total: 20, paid: true }])
+})
