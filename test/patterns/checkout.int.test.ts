@@ -48,7 +48,7 @@ const answersTo = (orderId: string): string[] => outcomeOf(orderId, ['ItemsReser
 function setStatus(status: 'placed' | 'paid', ...orderIds: string[]): Promise<void> {
   return weekend.transact((tx) => {
     for (const aggregateId of orderIds) {
-      tx.put({ Item: { pk: `ORDER#${aggregateId}`, sk: 'ORDER', status } })
+      tx.put({ Item: { pk: `ORDER#${aggregateId}`, sk: 'ORDER', ...(status === 'paid' && { paid: true }) } })
       tx.publish((status === 'paid' ? orderPaid : orderPlaced).create({ aggregateId, data: { total: 20 } }))
     }
   })

@@ -4,6 +4,7 @@ import { defineEvent } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { z } from 'zod'
 
+export { Duration } from 'aws-cdk-lib'
 export { createConsumer, defineConsumer } from 'serverless-outbox'
 export { books } from '../../guide-shop-events.js'
 
