@@ -265,6 +265,9 @@ testSections(setup, [...SERVICE_ALARMS, ...SERVICE_PROCEDURES], {
     await deployWith('loops')
     await outbox.transact((tx) => tx.publish(releaseRequested.create({ aggregateId: 'looping', data: {} })))
     await cloud.clock.advance('1m')
+    expect(await step('outbox replay --stack <stack> --since 5m --dry-run')).toMatch(
+      /^ReleaseRequested +([2-9]|\d{2,})$/m,
+    )
 
     await step('outbox pause --stack <stack> --consumer <consumer>', { names })
     await placeOrder('honest')
@@ -281,7 +284,10 @@ testSections(setup, [...SERVICE_ALARMS, ...SERVICE_PROCEDURES], {
     expect(
       await step(`aws logs tail <log group> --since 1h --filter-pattern '"Loop stopped"'`, { names }),
     ).toMatch(/^.*Loop stopped looping$/)
-    const releases = (await history(step, 'Shop', 'Order/looping')).match(/Reservations +handled/g) ?? []
+    const events = await step('outbox history <Type/id> --stack <stack> --limit 10000', {
+      names: { 'Type/id': 'Order/looping' },
+    })
+    const releases = events.match(/Reservations +handled/g) ?? []
     const right = wrong - (releases.length - 1)
     await step(
       `aws dynamodb update-item --table-name <table> --key '{"pk":{"S":"<pk>"},"sk":{"S":"<sk>"}}' --update-expression 'SET available = :right' --condition-expression 'available = :wrong' --expression-attribute-values '{":right":{"N":"<right>"},":wrong":{"N":"<wrong>"}}'`,
