@@ -26,6 +26,8 @@ const weekend = await setUpBadWeekend((app, providerUrl) => {
   const charger = recipeFunction(stack, 'Charger', 'payment/charger.ts')
   charger.addEnvironment('PAYMENT_URL', providerUrl).addEnvironment('PAYMENT_API_KEY', 'test')
   addPayments(outbox, table, charger)
+  const writer = "export { renew } from '../../examples/recipes/payment/writer.js'"
+  outbox.grantReadWrite(pageFunction(stack, 'Renewer', writer, 'renew'))
 
   const webhookFunction = pageFunction(stack, 'Webhook', PRELUDE + sample('recordPayment'), 'recordPayment')
   runSample(stack, sample('webhookFunction'), { outbox, webhookFunction })
@@ -52,6 +54,15 @@ async function renewTwice(id: string, prepare?: (eventId: string) => unknown): P
       tx.publish(event)
     }
   })
+}
+
+/** Asks the recipe's writer to renew two periods. */
+async function runBillingJob(id: string): Promise<void> {
+  for (const [period, cents] of Object.entries({ '2027-01': 500, '2027-02': 700 })) {
+    const renewal = { subscriptionId: id, period, customerId: id, cents }
+    expect(await cloud.invoke('Shop/Renewer', renewal)).toMatchObject({ kind: 'success' })
+  }
+  await cloud.quiet()
 }
 
 /** Compares the provider's charges with the saved payments, the subscription and its events. */
@@ -105,7 +116,8 @@ describe('after a bad weekend', () => {
     ]
     const failRecord = (eventId: string) => forDays.push(weekend.failInboxRecord('Shop/Charger', eventId))
     await renewTwice('outage')
-    await renewTwice('unsaved')
+    await weekend.put(subscriptionOf('unsaved'))
+    await runBillingJob('unsaved')
     await renewTwice('unanswered', (only) =>
       forDays.push(provider.fail('charges', { only, takesEffect: true })),
     )
@@ -119,12 +131,13 @@ describe('after a bad weekend', () => {
     await weekend.put({ ...SALES, total: 300, version: 7 })
     await weekend.endAfter('3h', ...forHours)
     await weekend.endAfter('3d', ...forDays)
+    await runBillingJob('unsaved')
     await weekend.redrive('Payments')
   }, 300_000)
 
   it.each([
     ['the provider was down for three hours', 'outage'],
-    ['saving the answer failed until a redrive', 'unsaved'],
+    ['saving the answer failed until a redrive, and the billing job ran again', 'unsaved'],
     ["the provider's answers were lost until a redrive", 'unanswered'],
     ["the inbox's record failed", 'unrecorded'],
   ])('each renewal is charged and saved once, although %s', (_, id) => expectSettled(id, 'paid'))
