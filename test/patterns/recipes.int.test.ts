@@ -69,6 +69,12 @@ describe('a fan-out that mails a list', () => {
     120_000 + MEMBERS * 1_000,
   )
 
+  it('mails a list in which one member has an empty ID', async () => {
+    for (const id of ['', 'next']) await subscribe('imported', id)
+    await callWriter('startMailing', 'imported', '1', 'April', 'Hello')
+    expect(recipientsOf('April')).toContain(addressOf('next'))
+  })
+
   it('sends two issues once each if the inbox fails after sending, and none to a member who has left', async () => {
     for (const id of ['stays', 'leaves']) await subscribe('club', id)
     const failures = [
@@ -115,6 +121,24 @@ describe('a fan-out that changes items', () => {
     expect(await notesIn('kept')).toEqual(['NOTE#late'])
     await cloud.clock.skip('73h')
     expect(await notesIn('kept')).toEqual([])
+  })
+
+  it.each([null, '', 0])('refuses %j as a setting, and deletes no note', async (keepDays) => {
+    await weekend.put({ pk: 'FOLDER#unset', sk: 'NOTE#a', createdAt: 0 })
+    const result = await cloud.invoke('Shop/Writers', { name: 'setKeepDays', args: ['unset', keepDays] })
+    await cloud.quiet()
+    expect(await notesIn('unset')).toEqual(['NOTE#a'])
+    expect(JSON.stringify(result)).toContain('keepDays must be')
+  })
+
+  it("deletes a note although an edit has dropped its timer's ID", async () => {
+    const note = { pk: 'FOLDER#edited', sk: 'NOTE#a', createdAt: cloud.clock.now() }
+    await weekend.put(note)
+    await callWriter('setKeepDays', 'edited', 1)
+    expect((await weekend.items(note.pk))[0]).toHaveProperty('timerId')
+    await weekend.put({ ...note, text: 'Edited' })
+    await cloud.clock.skip('25h')
+    expect(await notesIn('edited')).toEqual([])
   })
 })
 

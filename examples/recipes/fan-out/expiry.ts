@@ -9,23 +9,23 @@ export const handler = createConsumer(
   {
     FolderPageRequested: async ({ aggregateId, data }, tx) => {
       const { keys, next } = await readPage(`FOLDER#${aggregateId}`, 'NOTE#', data.after)
-      for (const key of keys)
-        tx.publish(noteCheckRequested.create({ aggregateId: key.sk.slice('NOTE#'.length), data: { key } }))
+      for (const key of keys) tx.publish(noteCheckRequested.create({ aggregateId: key.sk, data: { key } }))
       if (next) tx.publish(folderPageRequested.create({ aggregateId, data: { after: next } }))
     },
-    NoteCheckRequested: async ({ aggregateId, data }, tx) => {
+    NoteCheckRequested: async ({ data }, tx) => {
       const note = await tx.get<Note>({ TableName, Key: data.key })
-      if (note) await deleteOrSchedule(tx, aggregateId, note)
+      if (note) await deleteOrSchedule(tx, note)
     },
-    NoteTimerFired: async ({ aggregateId, eventId, data }, tx) => {
+    NoteTimerFired: async ({ eventId, data }, tx) => {
       const note = await tx.get<Note>({ TableName, Key: data.key })
-      if (note?.timerId === eventId) await deleteOrSchedule(tx, aggregateId, note)
+      if (note?.timerId && note.timerId !== eventId) return // a newer timer has replaced this one
+      if (note) await deleteOrSchedule(tx, note)
     },
   },
   { outbox: Outbox.fromEnvironment() },
 )
 
-async function deleteOrSchedule(tx: Transaction, noteId: string, note: Note): Promise<void> {
+async function deleteOrSchedule(tx: Transaction, note: Note): Promise<void> {
   const settings = await readItem<{ keepDays: number }>({ pk: note.pk, sk: 'SETTINGS' })
   if (!settings) return // the folder keeps its notes until someone calls setKeepDays
 
@@ -35,7 +35,7 @@ async function deleteOrSchedule(tx: Transaction, noteId: string, note: Note): Pr
     tx.delete({ TableName, Key: key })
     return
   }
-  const timer = noteTimerFired.create({ aggregateId: noteId, availableAt: new Date(deleteAt), data: { key } })
+  const timer = noteTimerFired.create({ aggregateId: key.sk, availableAt: new Date(deleteAt), data: { key } })
   tx.put({ TableName, Item: { ...note, timerId: timer.eventId } })
   tx.publish(timer)
 }

@@ -7,10 +7,8 @@ export const handler = createConsumer(
   {
     MailingPageRequested: async ({ aggregateId, data: { issueId, after } }, tx) => {
       const { keys, next } = await readPage(`LIST#${aggregateId}`, 'MEMBER#', after)
-      for (const key of keys) {
-        const memberId = key.sk.slice('MEMBER#'.length)
-        tx.publish(newsletterRequested.create({ aggregateId: memberId, data: { issueId, key } }))
-      }
+      for (const key of keys)
+        tx.publish(newsletterRequested.create({ aggregateId: key.sk, data: { issueId, key } }))
       if (next) tx.publish(mailingPageRequested.create({ aggregateId, data: { issueId, after: next } }))
     },
   },

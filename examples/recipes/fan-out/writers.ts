@@ -22,6 +22,8 @@ export async function startMailing(
 }
 
 export async function setKeepDays(folderId: string, keepDays: number): Promise<void> {
+  // A null or an empty form field would count as 0 days, and delete every note.
+  if (!Number.isInteger(keepDays) || keepDays < 1) throw new Error('keepDays must be a positive integer')
   await outbox.transact((tx) => {
     tx.put({ TableName, Item: { pk: `FOLDER#${folderId}`, sk: 'SETTINGS', keepDays } })
     tx.publish(folderPageRequested.create({ aggregateId: folderId, data: {} }))
@@ -33,6 +35,6 @@ export async function createNote(folderId: string, noteId: string, text: string)
   await outbox.transact((tx) => {
     const Item = { text, createdAt: Date.now(), ...key }
     tx.put({ TableName, Item, ConditionExpression: 'attribute_not_exists(pk)' })
-    tx.publish(noteCheckRequested.create({ aggregateId: noteId, data: { key } }))
+    tx.publish(noteCheckRequested.create({ aggregateId: key.sk, data: { key } }))
   })
 }
