@@ -22,10 +22,10 @@ async function program(errors: string[] = []): Promise<Command> {
   return outbox
 }
 
-/** The words after `outbox`, up to a pipe. A placeholder such as `<eventId>` or `REGION` gets a value. */
+/** The words after `outbox`, up to a pipe or `>`. A placeholder such as `<eventId>` or `REGION` gets a value. */
 function argumentsOf(line: string): string[] {
   const typed = line
-    .replace(/^(npx )?outbox| \| .*$/g, '')
+    .replace(/^(npx )?outbox| [|>] .*$/g, '')
     .replace(/<([^>]+)>/g, "'$1'")
     .replace(/\bREGION\b/, 'eu-west-1')
   return shellWords(typed)
