@@ -1,5 +1,5 @@
 import { PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
-import { uuidv7 } from 'uuidv7'
+import { uuidv7, V7Generator } from 'uuidv7'
 import { metadataIn, standardDetail } from '../../../lib/event/detail.js'
 import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { keyAttributes, newFence, type RowKey, rowKey, shardKey, shardOf } from '../../../lib/store/row.js'
@@ -59,7 +59,9 @@ export class Poison {
   async send(outbox: OutboxResources, model: RowKey | undefined): Promise<string> {
     const { source, type, aggregateType, detail } = await this.#read(outbox, model)
     const now = this.#now()
-    const identity = { aggregateType, aggregateId: uuidv7(), eventId: uuidv7() }
+    // Replay and the backlog's age read the time in the ID, so it must be the local cloud's time.
+    const eventId = new V7Generator().generateOrResetWithTs(Math.floor(now)).toString()
+    const identity = { aggregateType, aggregateId: uuidv7(), eventId }
     const occurredAt = new Date(now).toISOString()
     // A context signature is only valid for its original event.
     const { context: _, contextSignature: __, aggregateVersion, ...metadata } = detail.metadata
