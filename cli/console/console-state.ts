@@ -7,6 +7,8 @@ import type { History } from '../commands/history/history.js'
 export interface ConsoleState {
   /** How far the local cloud's clock is ahead of the machine's, in milliseconds. */
   readonly ahead: number
+  /** The time left to advance, in milliseconds. 0 if the clock is not advancing, or is skipping. */
+  readonly advancing: number
   /** Null unless the console is moving the clock. */
   readonly move: ClockMove | null
   /** The app has a scheduled `verify`, and a skip has switched it off. */
@@ -26,7 +28,9 @@ export interface ConsoleState {
   readonly buses: readonly BusState[]
   readonly lanes: readonly LaneState[]
   /** The newest events, newest first. */
-  readonly events: readonly ListedEvent[]
+  readonly events: readonly EventLine[]
+  /** Like `events`, but many similar events share one line. */
+  readonly foldedEvents: readonly ListedEvent[]
   /** The newest deliveries to targets that the local cloud cannot run, newest first. */
   readonly standInDeliveries: readonly DeliveryLine[]
 }

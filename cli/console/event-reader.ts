@@ -45,7 +45,7 @@ export class EventReader {
   }
 
   /** Returns undefined for an unknown event. @throws the SDK's error */
-  async open(eventId: string): Promise<OpenedEvent | undefined> {
+  async open(eventId: string, isFolded = false): Promise<OpenedEvent | undefined> {
     const found = this.find(eventId)
     if (found === undefined) return undefined
     const { clients, watch, isRepairable } = this.#options
@@ -63,7 +63,7 @@ export class EventReader {
         watch.journeys.withRows(),
         opened,
         (event) => flowEvent(event.row, event.outbox, watch.journeys.find(event.eventId)),
-        similarityKey,
+        isFolded ? similarityKey : () => undefined,
       ),
       journey: [...(journey?.steps ?? [])].sort((a, b) => a.at - b.at),
       row: shown === undefined ? [] : members(shown, watched.tooOld()(row)),

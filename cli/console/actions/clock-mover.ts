@@ -11,13 +11,16 @@ type AwaitedEvent = Pick<EventLine, 'type' | 'status' | 'dueAt' | 'errorCode'>
 
 /**
  * Moves the local cloud's clock, and returns a one-line result. Distances are in milliseconds. Each move throws
- * `ActionRefused` while another one runs, and `LocalCloudError` if the cloud stays busy for a minute of real time.
+ * `ActionRefused` while another one runs, unless both are advances. It throws `LocalCloudError` if the cloud stays busy
+ * for a minute of real time.
  */
 export class ClockMover {
   readonly #clock: Clock
   readonly #onChange: () => void
   #stopping = new AbortController()
   #move: ClockMove | null = null
+  #left = 0
+  #advancing = Promise.resolve('')
 
   constructor(clock: Clock, onChange: () => void) {
     this.#clock = clock
@@ -28,11 +31,20 @@ export class ClockMover {
     return this.#move
   }
 
-  /** Goes one minute at a time, because `clock.advance` cannot be stopped. */
-  advance(distance: number): Promise<string> {
-    return this.#run(distance, async (signal) => {
-      for (let left = distance; left > 0 && !signal.aborted; left -= MINUTE) await this.#clock.advance(MINUTE)
-    })
+  /** The time that `advance` still has to go. */
+  get left(): number {
+    return this.#left
+  }
+
+  /** A call during another advance adds to its distance. Both resolve when the clock stops. */
+  async advance(distance: number): Promise<string> {
+    if (this.#move !== null && this.#left > 0) {
+      this.#left += distance
+      this.#move = { ...this.#move, to: this.#move.to + distance }
+      this.#onChange()
+    } else this.#advancing = this.#run(distance, (signal) => this.#advanceByMinutes(distance, signal))
+    const result = await this.#advancing
+    return this.#stopping.signal.aborted ? result : `The clock was moved by ${distance / MINUTE} min.`
   }
 
   skip(distance: number): Promise<string> {
@@ -71,6 +83,16 @@ export class ClockMover {
   /** Ends the current move after the step that is running. */
   stop(): void {
     this.#stopping.abort()
+  }
+
+  /** Goes one minute at a time, because `clock.advance` cannot be stopped. */
+  async #advanceByMinutes(distance: number, signal: AbortSignal): Promise<void> {
+    try {
+      for (this.#left = distance; this.#left > 0 && !signal.aborted; this.#left -= MINUTE)
+        await this.#clock.advance(MINUTE)
+    } finally {
+      this.#left = 0
+    }
   }
 
   async #run(distance: number, move: (signal: AbortSignal) => Promise<void>): Promise<string> {

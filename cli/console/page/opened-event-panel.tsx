@@ -40,7 +40,7 @@ export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEven
     lastRequest.current = lastRequest.current
       .then(async () => {
         if (isOutdated) return
-        const response = await fetch(`/event?${new URLSearchParams({ id: eventId })}`)
+        const response = await fetch(`/event?${new URLSearchParams({ id: eventId })}&folded`)
         const answer = await response.json()
         setProblem(response.ok ? undefined : answer.message)
         // After a passing error, the event stays on the page.

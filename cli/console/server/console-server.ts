@@ -21,7 +21,7 @@ interface ConsoleServerOptions {
   readonly assets: ReadonlyMap<string, PageAsset>
   readonly states: StateStream
   /** Returns everything about an event, or undefined if the event is unknown. */
-  readonly open: (eventId: string) => Promise<unknown>
+  readonly open: (eventId: string, isFolded: boolean) => Promise<unknown>
   /** Finds an aggregate, an event ID or a correlation ID. @throws ActionRefused */
   readonly search: (text: string) => Promise<unknown>
   /** Reads an item that a handler wrote. @throws ActionRefused */
@@ -81,6 +81,7 @@ export class ConsoleServer {
     if (refused !== undefined) return sendJson(response, refused.status, { message: refused.reason })
     const { assets, states, open, search, item, queues, act } = this.#options
     const [path = '/', query] = (request.url ?? '/').split('?')
+    const parameters = new URLSearchParams(query)
     if (request.method === 'POST') {
       const [, action] = /^\/actions\/([^/]+)$/.exec(path) ?? []
       if (action === undefined) return sendJson(response, 404, { message: `There is no action at ${path}` })
@@ -88,15 +89,14 @@ export class ConsoleServer {
     }
     if (path === '/state' && request.method === 'GET') return states.add(request, response)
     if (path === '/queues') return sendJson(response, 200, await queues())
-    if (path === '/search')
-      return sendJson(response, 200, await search(new URLSearchParams(query).get('text') ?? ''))
+    if (path === '/search') return sendJson(response, 200, await search(parameters.get('text') ?? ''))
     if (path === '/item') {
-      const { eventId = '', consumer = '', place } = Object.fromEntries(new URLSearchParams(query))
+      const { eventId = '', consumer = '', place } = Object.fromEntries(parameters)
       return sendJson(response, 200, await item({ eventId, consumer, place: Number(place) }))
     }
     if (path === '/event') {
       // The ID is a query parameter, because a handwritten row can have any ID, such as `..`.
-      const event = await open(new URLSearchParams(query).get('id') ?? '')
+      const event = await open(parameters.get('id') ?? '', parameters.has('folded'))
       return sendJson(
         response,
         event === undefined ? 404 : 200,

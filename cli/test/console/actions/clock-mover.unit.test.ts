@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { DAY, type Duration, HOUR, milliseconds } from '../../../../local/cloud/time/clock.js'
+import { DAY, type Duration, HOUR, MINUTE, milliseconds } from '../../../../local/cloud/time/clock.js'
 import { ClockMover } from '../../../console/actions/clock-mover.js'
 import type { EventStatus } from '../../../console/console-state.js'
 
@@ -14,7 +14,7 @@ function setUp(status: EventStatus, changesAt: number, errorCode: string | null 
     now < changesAt
       ? { type: 'Reminder', status: 'scheduled' as const, dueAt: DAY, errorCode: null }
       : { type: 'Reminder', status, dueAt: null, errorCode }
-  return { mover, skipUntilSent: () => mover.skipUntilSent(read, { isOn: false }) }
+  return { mover, now: () => now, skipUntilSent: () => mover.skipUntilSent(read, { isOn: false }) }
 }
 
 it('waits for a sweeper that runs once an hour', async () => {
@@ -44,11 +44,20 @@ it('does not wait for the sweeper after a stop', async () => {
   expect(await skipping).toBe('The clock was stopped after 1 d 0 h. Reminder is still waiting.')
 })
 
-it('refuses a second move while one runs, and accepts one after a stop', async () => {
+it('refuses a skip while the clock moves, and accepts a move after a stop', async () => {
   const { mover } = setUp('published', 0)
   const [first, second] = [mover.advance(HOUR), mover.skip(DAY)]
   mover.stop()
   await expect(second).rejects.toThrow('already moving')
   expect(await first).toBe('The clock was stopped after 1 min.')
-  expect(await mover.advance(HOUR)).toBe('The clock was moved by 1 h 0 min.')
+  expect(await mover.advance(HOUR)).toBe('The clock was moved by 60 min.')
+})
+
+it('adds an advance to the one that is running', async () => {
+  const { mover, now } = setUp('published', 0)
+  const both = Promise.all([mover.advance(HOUR), mover.advance(MINUTE)])
+  const { left, move } = mover
+  expect(await both).toEqual(['The clock was moved by 60 min.', 'The clock was moved by 1 min.'])
+  expect([left, move?.to, now()]).toEqual([61 * MINUTE, 61 * MINUTE, 61 * MINUTE])
+  expect(mover.left).toBe(0)
 })

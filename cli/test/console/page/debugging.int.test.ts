@@ -8,6 +8,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { DAY } from '../../../../local/cloud/time/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
+import type { ConsoleState } from '../../../console/console-state.js'
 import { startConsole } from '../../../console/start-console.js'
 import { setUpTwoServices } from './set-up-two-services.js'
 import { approved, created, overdue } from './two-services.js'
@@ -171,6 +172,20 @@ describe('explaining bugs', () => {
     expect(await row('Order/many-').count()).toBe(2)
     await page.locator('.fold').getByRole('button', { name: 'Order/many-5' }).click()
     await page.locator('[aria-current="true"]').getByText('Order/many-5').waitFor()
+  })
+
+  it('still gives a script each of the similar events, in the state and in the flow', async () => {
+    const { events, advancing } = await page.evaluate<ConsoleState>(`new Promise((resolve) => {
+      new EventSource('/state').onmessage = ({ target, data }) => {
+        target.close()
+        resolve(JSON.parse(data))
+      }
+    })`)
+    expect(events.filter(({ aggregate }) => aggregate.startsWith('Order/many-'))).toHaveLength(8)
+    expect(advancing).toBe(0)
+    const opened = await fetch(`${page.url()}event?id=${order.eventId}`)
+    // The other child is CreditReserved.
+    expect(await opened.json()).toHaveProperty('flow.roots.0.children.length', 9)
   })
 
   it('shows a function that throws or answers with a 5xx, each time with its own error', async () => {
