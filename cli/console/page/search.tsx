@@ -28,7 +28,8 @@ export function Search({ lines, open }: SearchProps): JSX.Element {
     const found = await fetchAnswer(text)
     if (mine !== searches.current) return
     if (typeof found === 'string') return setAnswer(found)
-    setAnswer(found.histories)
+    // A correlation ID can look like an aggregate. Its flow must not open beside "Found no events".
+    setAnswer(found.histories.filter(({ events }) => found.eventId === null || events.length > 0))
     if (found.eventId !== null) open(found.eventId)
   }
   return (

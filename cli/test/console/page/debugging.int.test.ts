@@ -118,7 +118,7 @@ describe('explaining bugs', () => {
     order = created.create({
       aggregateId: '1',
       aggregateVersion: 1,
-      correlationId: 'request',
+      correlationId: 'request/1',
       data: { mail: 'sent' },
     })
     await publish(order)
@@ -126,6 +126,14 @@ describe('explaining bugs', () => {
     await page.getByLabel('Aggregate, event ID or correlation ID').fill(` "${order.eventId.toUpperCase()}",`)
     await button('Search').click()
     await page.getByRole('region', { name: 'OrderCreated' }).waitFor()
+  })
+
+  it('finds a correlation ID that looks like an aggregate, without saying that it found nothing', async () => {
+    await button('Close').click()
+    await page.getByLabel('Aggregate, event ID or correlation ID').fill('request/1')
+    await button('Search').click()
+    await page.getByRole('region', { name: 'OrderCreated' }).waitFor()
+    expect(await page.locator('.history').innerText()).toBe('')
   })
 
   it('says that a deleted item does not exist', async () => {
