@@ -1,14 +1,16 @@
 import { EventBridge } from '@aws-sdk/client-eventbridge'
 import { Scheduler, type UpdateScheduleInput } from '@aws-sdk/client-scheduler'
+import { Duration } from 'aws-cdk-lib'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { beforeAll, expect, it } from 'vitest'
-import { DAY } from '../../../local/cloud/time/clock.js'
+import { setTimers } from '../../../bench/skip/timer-app.js'
+import { DAY, HOUR, MINUTE } from '../../../local/cloud/time/clock.js'
 import { firingAlarms, runsOf, setUp, synth } from './set-up.js'
 
 let assembly: string
 
 beforeAll(async () => {
-  assembly = await synth({ names: ['Loans'] })
+  assembly = await synth({ names: ['Loans'], consumer: { retry: { giveUpAfter: Duration.minutes(5) } } })
 })
 
 async function setSchedule(cloud: LocalCloud, part: string, State: 'ENABLED' | 'DISABLED') {
@@ -38,6 +40,20 @@ it('no alarm fires for the runs that a skip leaves out, even if it is stopped', 
     await cloud.clock.skip(duration)
     expect(firingAlarms(cloud)).toEqual([])
   }
+})
+
+it('an alarm that began early in a skip says since when', async () => {
+  const cloud = await setUp(assembly)
+  const dueAt = cloud.clock.now() + HOUR
+  await setTimers(cloud, { broken: { dueAt, later: [], failsUntil: dueAt + DAY } })
+  await cloud.clock.skip('3d')
+  const firing = cloud.alarms
+    .all()
+    .map((alarm) => cloud.alarms.statusOf(alarm))
+    .filter(({ state }) => state === 'ALARM')
+  expect(firing).toHaveLength(1)
+  expect(firing[0]?.since).toBeGreaterThan(dueAt + 5 * MINUTE)
+  expect(firing[0]?.since).toBeLessThan(dueAt + 20 * MINUTE)
 })
 
 it('the scheduled verify stays off after a skip, even if its schedule is updated', async () => {

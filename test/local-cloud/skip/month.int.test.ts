@@ -3,10 +3,11 @@ import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Schedule, ScheduleExpression } from 'aws-cdk-lib/aws-scheduler'
 import { LambdaInvoke } from 'aws-cdk-lib/aws-scheduler-targets'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { listTimerRuns, setTimers } from '../../../bench/skip/timer-app.js'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { DAY, MINUTE } from '../../../local/cloud/time/clock.js'
+import { runCli } from '../../support/cli/run-cli.js'
 import { firingAlarms, IS_LONG, runsOf, setUp, synth, totalOf } from './set-up.js'
 
 it('a skipped month runs timers, schedules, TTL, the archive and the keeper, with few sweeps', async () => {
@@ -51,6 +52,17 @@ it('a skipped month runs timers, schedules, TTL, the archive and the keeper, wit
   expect(kept[0]?.at.getTime()).toBeLessThan(day(10.1))
   expect(firingAlarms(cloud)).toEqual(['consumer-dead-letters'])
   expect(runsOf(cloud, 'Loans/Sweeper').length).toBeLessThan(25)
+
+  const { endpoint, region, clientConfig } = cloud
+  vi.stubEnv('AWS_ACCESS_KEY_ID', clientConfig.credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', clientConfig.credentials.secretAccessKey)
+  const fees = String(cloud.alarms.all().find(({ name }) => /Fees.*no-heartbeat/.test(name))?.name).replace(
+    '-no-heartbeat',
+    '',
+  )
+  const target = ['--stack', 'Library', '--outbox', fees, '--endpoint-url', endpoint, '--region', region]
+  const verified = await runCli(['verify', '--since', '12d', ...target])
+  expect(verified, verified.error).toMatchObject({ code: 0, out: expect.stringMatching(/Timers +1 /) })
 })
 
 if (IS_LONG)
