@@ -19,6 +19,7 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 
@@ -90,6 +91,7 @@ export async function setUpRunbook({
     assembly: outdir,
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
+  await avoidFullHour(cloud)
   const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const queues = new SQSClient(cloud.clientConfig)

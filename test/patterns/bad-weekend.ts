@@ -30,6 +30,7 @@ import { Outbox, type OutboxEvent, type Transaction } from 'serverless-outbox'
 import { AwsError, type Duration, LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
 import { afterAll, expect, vi } from 'vitest'
 import { runCli } from '../support/cli/run-cli.js'
+import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { bundleQuietly } from '../support/output.js'
 import { type Failure, FakeProvider } from './fake-provider.js'
 import { GUIDE_SERVICE, type Service } from './guide-stack.js'
@@ -57,6 +58,7 @@ export async function setUpBadWeekend(
   bundleQuietly(() => define(app, provider.url))
   const authoriser = await loadIamSimulator()
   const cloud: LocalCloud = await LocalCloud.start({ assembly: app.synth().directory, authoriser })
+  await avoidFullHour(cloud)
   cloud.intercept(async ({ operation }, next) => {
     if (operation === 'PutEvents') await next()
     return next()

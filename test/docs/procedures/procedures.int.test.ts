@@ -9,6 +9,7 @@ import { waitInCloudTime } from '../../../cli/test/commands/skip-waits.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
+import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { shellWords } from '../../support/docs/shell.js'
 import type { ConsumerSpec, Request, Written } from './definitions.js'
 import { commandsIn, DEPLOY, setUpVersions, type Version } from './set-up.js'
@@ -36,6 +37,7 @@ let version: Version = {
 
 const synth = await setUpVersions()
 const cloud = await startEnforcedCloud({ assembly: synth(version) })
+await avoidFullHour(cloud)
 const documents = DynamoDBDocument.from(new DynamoDBClient(cloud.clientConfig))
 const sqs = new SQS(cloud.clientConfig)
 
