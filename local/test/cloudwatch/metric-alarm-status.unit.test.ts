@@ -168,6 +168,29 @@ describe('an alarm on an expression', () => {
   })
 })
 
+it('a skip does not change the state that an alarm had before it', () => {
+  const properties = { ...SINGLE, Period: 300, Statistic: 'Maximum', TreatMissingData: 'ignore' }
+  const alarm = metricAlarm(properties, { name: 'Alarm', arn: 'arn', createdAt: CREATED })
+  const store = new MetricStore()
+  for (const [minute, value] of [
+    [1, 99],
+    [3, 0],
+  ] as const)
+    store.record({
+      namespace: 'Shop',
+      name: 'Failures',
+      dimensions: {},
+      value,
+      at: new Date(CREATED + minute * MINUTE),
+    })
+  const skip = { from: CREATED + 10 * MINUTE, to: CREATED + 1_440 * MINUTE }
+  expect(metricAlarmStatus(alarm, store, CREATED + 5 * MINUTE).state).toBe('ALARM')
+  expect(metricAlarmStatus(alarm, store, skip.to, { skips: [skip], muted: [] })).toMatchObject({
+    state: 'OK',
+    since: CREATED + 7 * MINUTE,
+  })
+})
+
 describe('metricAlarm', () => {
   it('rejects a wall-clock evaluation window', () => {
     const EvaluationWindow = { WallClockWindow: {} }
