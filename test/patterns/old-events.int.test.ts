@@ -50,6 +50,17 @@ it("the guide's list keeps an order paid if `OrderPlaced` is handled again", asy
   expect(view).toMatchObject([{ status: 'paid' }])
 })
 
+it("the guide's list with `fromHere` has an order whose second event overtakes `OrderPlaced`", async () => {
+  const fromHere = (name: string, options: object) =>
+    defineConsumer(name, { ...options, order: 'fromHere' } as never)
+  const view = await viewAfter(
+    'docs/guide/05-order.md',
+    { defineConsumer: fromHere, orderPlaced, orderPaid },
+    [orderCancelled.create({ ...at(2), data: {} }), orderPlaced.create({ ...at(1), data: { total: 20 } })],
+  )
+  expect(view).toMatchObject([{ status: 'placed' }])
+})
+
 it('a rebuilt view counts no points twice if its replay is repeated', async () => {
   const events = [1, 2, 1, 2].map((version) => pointsEarned.create({ ...at(version), data: { points: 10 } }))
   const view = await viewAfter('docs/recipes/rebuild-a-view.md', { balances }, events)
