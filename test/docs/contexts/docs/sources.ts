@@ -9,7 +9,7 @@ import { orderPlaced } from './order-writer.js'
 export { createConsumer } from 'serverless-outbox'
 export { outbox } from './consumers.js'
 
-export const receipts = defineConsumer('Receipts', { events: [orderPlaced], effects: 'outside' })
+export const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })
 export const fulfilment = defineConsumer('Fulfilment', { events: [orderPlaced], effects: 'outside' })
 
 export declare const handler: IFunction
