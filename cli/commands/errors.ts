@@ -1,6 +1,5 @@
 import { errorName } from '../../lib/errors.js'
 import { EncodingError } from '../../lib/util/decode-text.js'
-import { guardAdvice } from '../guard-advice.js'
 import { localFolder, noCloud } from './running-cloud.js'
 import { shellWord } from './text.js'
 
@@ -143,4 +142,16 @@ function codeOf(error: Error): string {
 
 function collapseSpaces(text: string): string {
   return text.replace(/\s+/g, ' ').trim()
+}
+
+/**
+ * What to do if an error's message names a Deny in a resource's policy, which no added permission overrides. AWS does not
+ * say which statement it was. Undefined for any other message.
+ */
+export function guardAdvice(message: string): string | undefined {
+  if (!message.includes('explicit deny in a resource-based policy')) return undefined
+  return (
+    "if the Deny in the resource's policy is the outbox's guard, assume a role that has `outbox.grantOnCall`, or " +
+    '`outbox.grantErase` to erase (see docs/security.md#the-on-call-role)'
+  )
 }
