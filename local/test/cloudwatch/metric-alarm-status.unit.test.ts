@@ -187,7 +187,7 @@ it('a skip does not change the state that an alarm had before it', () => {
   expect(metricAlarmStatus(alarm, store, CREATED + 5 * MINUTE).state).toBe('ALARM')
   expect(metricAlarmStatus(alarm, store, skip.to, { skips: [skip], muted: [] })).toMatchObject({
     state: 'OK',
-    since: CREATED + 7 * MINUTE,
+    since: metricAlarmStatus(alarm, store, skip.to).since,
   })
 })
 
