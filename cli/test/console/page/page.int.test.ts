@@ -82,7 +82,9 @@ it('shows how an order goes from the table to its consumers', async () => {
   await newest().getByRole('button').click()
   const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li span')
   await journey.filter({ hasText: 'Handled by audit' }).waitFor()
-  const steps = await journey.allTextContents()
+  // On a busy machine, the relay's first calls can pass their limit of two seconds, and it repeats them.
+  const texts = await journey.allTextContents()
+  const steps = texts.map((step) => step.replace(/(relay.*) \(\d+ times\)$/, '$1'))
   // The row may be marked before or after the rule is looked at.
   expect(steps.filter((step) => !/PUBLISHED|Handed to/.test(step))).toEqual([
     'Committed by OrdersApi',
