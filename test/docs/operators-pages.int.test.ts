@@ -25,8 +25,13 @@ const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |rec
 /** A stack without an outbox, and a missing event. These run in foreign-consumers.int.test.ts and verify.busy.int.test.ts. */
 const NEEDS_OTHER_STATE = / --stack Depot| drop \S+ --consumer \S+ --aggregate /
 
-/** These pages need a different state. Their commands run in the tutorial's test, test/operations and cli/test/commands/erase. */
-const PAGES_WITH_OTHER_TESTS = ['docs/guide/01-start.md', 'docs/operations.md', 'docs/personal-data.md']
+/** These pages need a different state. Their commands run in the tutorial's test, test/operations, test/recipes and cli/test/commands/erase. */
+const PAGES_WITH_OTHER_TESTS = [
+  'docs/guide/01-start.md',
+  'docs/operations.md',
+  'docs/personal-data.md',
+  'docs/recipes/rebuild-a-view.md',
+]
 
 /** Their commands run in test/docs/procedures. */
 const PROCEDURES = /^docs\/guide\/(08|09|10|11)-/

@@ -207,4 +207,9 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'],
     edits: [['outbox/preflight.unit', 'publish fewer events', 'publish fewer events. To change many items, see docs/recipes/fan-out.md']],
   },
+  {
+    why: "This test reads today's recipes, which now also show commands. A command has no source file.",
+    releases: ['0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0'],
+    edits: [['recipes/pages.unit', 'codeBlocks(page)', "codeBlocks(page).filter(({ language }) => language !== 'sh')"]],
+  },
 ]
