@@ -82,13 +82,15 @@ it('shows how an order goes from the table to its consumers', async () => {
   await newest().getByRole('button').click()
   const journey = page.getByRole('region', { name: 'OrderPlaced' }).locator('.journey li span')
   await journey.filter({ hasText: 'Handled by audit' }).waitFor()
-  // On a busy machine, the relay's first calls can pass their limit of two seconds, and it repeats them.
-  const texts = await journey.allTextContents()
-  const steps = texts.map((step) => step.replace(/(relay.*) \(\d+ times\)$/, '$1'))
+  const received = 'The relay received it from the stream'
+  // Each of the relay's reads of the row is a step, and on a busy machine it can read the row again.
+  const steps = (await journey.allTextContents())
+    .map((step) => (step.startsWith(received) ? received : step))
+    .filter((step, place, all) => step !== received || all.indexOf(step) === place)
   // The row may be marked before or after the rule is looked at.
   expect(steps.filter((step) => !/PUBLISHED|Handed to/.test(step))).toEqual([
     'Committed by OrdersApi',
-    'The relay received it from the stream',
+    received,
     'On the bus Orders/Outbox/EventBus, sent by the relay',
     'Matched by the rule of audit, and put into its queue',
     'Handled by audit',
