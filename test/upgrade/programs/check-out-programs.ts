@@ -41,6 +41,7 @@ export function checkOutPrograms(version: string): string {
 
   applyExceptions(version, folder)
   stopIdleSweeps(folder)
+  bundleOwnRecipes(folder)
   return folder
 }
 
@@ -70,6 +71,14 @@ function applyExceptions(version: string, folder: string): void {
     if (edited === text) throw new Error(`Expected ${test} of ${version} to contain: ${before}`)
     writeFileSync(file, edited)
   }
+}
+
+/** One test finds its handlers from the working directory, and would run today's recipes in the release's stack. */
+function bundleOwnRecipes(folder: string): void {
+  const file = join(folder, 'test/recipes/existing-data.int.test.ts')
+  if (!existsSync(file)) return
+  const ownEntry = "entry: import.meta.dirname + '/../../' + `examples/"
+  writeFileSync(file, readFileSync(file, 'utf8').replace('entry: `examples/', ownEntry))
 }
 
 /**
