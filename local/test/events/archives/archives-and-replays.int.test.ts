@@ -112,10 +112,13 @@ describe('a replay', () => {
     await put('Placed', undefined, JSON.stringify({ _outbox: { metadata } }))
     await cloud.clock.advance('10m')
     await replay({ ReplayName: 'safe' })
+    // An event in the same second would be in that replay's range, and could reach the archive in time for it.
+    await cloud.clock.advance('1m')
     await put('Copied', undefined, JSON.stringify({ metadata, data: {} }))
     await cloud.clock.advance('10m')
     await replay({ ReplayName: 'copy' })
     const EventStartTime = new Date(cloud.clock.now())
+    await cloud.clock.advance('1m')
     await put('Plain')
     await put('Plain')
     await cloud.clock.advance('10m')
