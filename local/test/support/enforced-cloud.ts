@@ -7,12 +7,15 @@ import { LocalCloud, type LocalCloudOptions } from '../../cloud/index.js'
 /** All clouds of a test file share it, because it caches its decisions. */
 const AUTHORISER = simulatedAuthoriser()
 
+/** The run's seed, so that TEST_SEED also repeats the cloud's random delays and orders. */
+const SEED = Number(process.env['TEST_SEED'] ?? 1)
+
 /**
  * Starts a local cloud that enforces the template's policies. If GRANTS_FOLDER is set, the cloud saves the grants that
  * were used there when it stops, for `scripts/unused-grants.ts`.
  */
 export async function startEnforcedCloud(options: LocalCloudOptions): Promise<LocalCloud> {
-  const cloud = await LocalCloud.start({ authoriser: AUTHORISER, ...options })
+  const cloud = await LocalCloud.start({ authoriser: AUTHORISER, seed: SEED, ...options })
   const folder = process.env['GRANTS_FOLDER']
   if (folder === undefined) return cloud
   const stop = cloud.stop.bind(cloud)

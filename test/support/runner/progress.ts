@@ -4,5 +4,5 @@ import type { Reporter } from 'vitest/node'
 export const progress: Reporter = {
   onTestModuleEnd: () => void process.stdout.write('.'),
   onTestRunEnd: () =>
-    void process.stdout.write(`\nProperty tests ran with TEST_SEED=${process.env['TEST_SEED']}\n`),
+    void process.stdout.write(`\nThe tests ran with TEST_SEED=${process.env['TEST_SEED']}\n`),
 }
