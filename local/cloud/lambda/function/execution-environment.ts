@@ -36,6 +36,12 @@ type Ending = { readonly errorType: string; readonly reason: string }
 /** An error is usually among the last things that an invocation logs. */
 const MAX_KEPT_WRITES = 50
 
+/**
+ * Node 20's default. Node 24 lets the young heap outgrow a function of 128 MB, and V8 then runs one full garbage
+ * collection after another.
+ */
+const YOUNG_HEAP_MEGABYTES = 48
+
 /** One worker thread. It runs one invocation at a time, is frozen in between, and is reused as long as it is alive. */
 export class ExecutionEnvironment {
   readonly #worker: Worker
@@ -69,7 +75,10 @@ export class ExecutionEnvironment {
       // These pipes are never read, because the runtime sends log lines as messages.
       stdout: true,
       stderr: true,
-      resourceLimits: { maxOldGenerationSizeMb: options.memoryMegabytes },
+      resourceLimits: {
+        maxOldGenerationSizeMb: options.memoryMegabytes,
+        maxYoungGenerationSizeMb: YOUNG_HEAP_MEGABYTES,
+      },
     })
     this.#ready = new Promise((resolve) => {
       this.#worker.on('message', (message: RuntimeMessage) => this.#receive(message, resolve))

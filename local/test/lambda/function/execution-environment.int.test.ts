@@ -229,6 +229,19 @@ describe('a crash of a function', () => {
   })
 })
 
+it('a busy function of 128 MB uses at most a quarter of that for new objects', async () => {
+  const { invoke } = await setUpFunction(
+    `import { getHeapSpaceStatistics } from 'node:v8'
+    export const handler = async () => {
+      const recent = []
+      for (let count = 0; count < 4e6; count += 1) recent[count % 1e5] = { list: [count] }
+      return getHeapSpaceStatistics().find((space) => space.space_name === 'new_space').space_size
+    }`,
+    { properties: { MemorySize: 128, Timeout: 60 } },
+  )
+  expect(await invoke({})).toBeLessThanOrEqual(32 * 2 ** 20)
+})
+
 describe('an invocation', () => {
   it('passes the event and the documented context to the handler', async () => {
     const { lambda } = await setUpFunction(
