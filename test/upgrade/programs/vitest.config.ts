@@ -20,9 +20,14 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 
 const today: Checkout = { root: here('../../..'), tests: testFiles(here('../../..')) }
 
+const folders: string[] = []
+process.once('exit', () => {
+  for (const folder of folders) rmSync(folder, { recursive: true, force: true })
+})
+
 const releases = RELEASES.map((version) => {
   const root = checkOutPrograms(version)
-  process.once('exit', () => rmSync(root, { recursive: true, force: true }))
+  folders.push(root)
   return { version, root, tests: testFiles(root).filter((path) => PUBLIC_TEST.test(path)) }
 })
 
@@ -38,8 +43,8 @@ function projects(
     // The release's folder has a new path each time, so cached bundles would only pile up.
     env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
     execArgv: main.test?.execArgv,
-    setupFiles: ['leave-nothing-behind', 'seed', 'quick-synths', 'quick-cold-starts'].map((name) =>
-      here(`../../support/runner/${name}.ts`),
+    setupFiles: ['leave-nothing-behind', 'compile-cache', 'seed', 'quick-synths', 'quick-cold-starts'].map(
+      (name) => here(`../../support/runner/${name}.ts`),
     ),
     // Node loads the build itself, as it does from a user's node_modules.
     server: { deps: { external: [here('../../../dist/')] } },
