@@ -13,6 +13,7 @@ import { transformSync } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { SEED } from '../../local/test/support/seed.js'
 import { codeBlocks } from '../support/docs/pages.js'
 import { block, FAILURES, guideShop } from './guide-shop.js'
 import { orderPaid, orderPlaced } from './guide-shop-events.js'
@@ -34,7 +35,11 @@ const mailService = createServer(async (request, response) => {
 beforeAll(async () => {
   await once(mailService.listen(0, '127.0.0.1'), 'listening')
   app = await guideShop(`http://127.0.0.1:${(mailService.address() as AddressInfo).port}`)
-  cloud = await LocalCloud.start({ assembly: app.synth().directory, authoriser: await loadIamSimulator() })
+  cloud = await LocalCloud.start({
+    assembly: app.synth().directory,
+    authoriser: await loadIamSimulator(),
+    seed: SEED,
+  })
   client = new DynamoDBClient(cloud.clientConfig)
   sqs = new SQS(cloud.clientConfig)
 }, 180_000)

@@ -29,6 +29,7 @@ import { App } from 'aws-cdk-lib'
 import { Outbox, type OutboxEvent, type Transaction } from 'serverless-outbox'
 import { AwsError, type Duration, LocalCloud, loadIamSimulator } from 'serverless-outbox/local'
 import { afterAll, expect, vi } from 'vitest'
+import { SEED } from '../../local/test/support/seed.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { bundleQuietly } from '../support/output.js'
@@ -57,7 +58,11 @@ export async function setUpBadWeekend(
   })
   bundleQuietly(() => define(app, provider.url))
   const authoriser = await loadIamSimulator()
-  const cloud: LocalCloud = await LocalCloud.start({ assembly: app.synth().directory, authoriser })
+  const cloud: LocalCloud = await LocalCloud.start({
+    assembly: app.synth().directory,
+    authoriser,
+    seed: SEED,
+  })
   await avoidFullHour(cloud)
   cloud.intercept(async ({ operation }, next) => {
     if (operation === 'PutEvents') await next()

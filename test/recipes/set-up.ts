@@ -7,6 +7,7 @@ import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { LocalCloud } from 'serverless-outbox/local'
 import { finalProperty } from '../../lib/cdk/synth/final-values.js'
 import { simulatedAuthoriser } from '../../local/cloud/iam/simulator/simulated-authoriser.js'
+import { SEED } from '../../local/test/support/seed.js'
 import { bundleQuietly } from '../support/output.js'
 
 const authoriser = simulatedAuthoriser()
@@ -39,7 +40,7 @@ export function gapsInGuarantee(app: App): string[] {
 
 /** IAM is enforced. The grants stay out of the review of unused grants, because recipes use only part of each outbox. */
 export function setUpRecipes(define: (app: App) => void): Promise<LocalCloud> {
-  return LocalCloud.start({ authoriser, assembly: synth(define) })
+  return LocalCloud.start({ authoriser, assembly: synth(define), seed: SEED })
 }
 
 /** The items with this sort key in the table of a stack's outbox. */

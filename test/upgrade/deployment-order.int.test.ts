@@ -5,6 +5,7 @@ import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import * as constructs from 'serverless-outbox/cdk'
 import { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
+import { SEED } from '../../local/test/support/seed.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { releaseConstructs } from '../support/earlier-releases.js'
 
@@ -31,7 +32,7 @@ async function deployExclusively(cloud: LocalCloud, assembly: string, stack: str
 
 it('the order in docs/upgrading.md upgrades from 0.2.0 and rolls back, where the usual order cannot', async () => {
   const [old, today] = [synthesise(await releaseConstructs('0.2.0')), synthesise(constructs)]
-  const cloud = await LocalCloud.start({ assembly: old })
+  const cloud = await LocalCloud.start({ assembly: old, seed: SEED })
   onTestFinished(() => cloud.stop())
   const state = () => ({ outputs: cloud.outputs, queue: cloud.physicalId('Shop/Outbox/Mail/Queue') })
   const before = state()

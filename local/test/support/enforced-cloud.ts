@@ -3,12 +3,10 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { simulatedAuthoriser } from '../../cloud/iam/simulator/simulated-authoriser.js'
 import { LocalCloud, type LocalCloudOptions } from '../../cloud/index.js'
+import { SEED } from './seed.js'
 
 /** All clouds of a test file share it, because it caches its decisions. */
 const AUTHORISER = simulatedAuthoriser()
-
-/** The run's seed, so that TEST_SEED also repeats the cloud's random delays and orders. */
-const SEED = Number(process.env['TEST_SEED'] ?? 1)
 
 /**
  * Starts a local cloud that enforces the template's policies. If GRANTS_FOLDER is set, the cloud saves the grants that

@@ -4,6 +4,7 @@ import { App, type CfnResource, Stack } from 'aws-cdk-lib'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { simulatedAuthoriser } from '../../../../local/cloud/iam/simulator/simulated-authoriser.js'
 import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../../local/cloud/index.js'
+import { SEED } from '../../../../local/test/support/seed.js'
 import { type CheckResult, runCheck, type Verdict } from '../../../accept/check.js'
 import { CheckRun } from '../../../accept/checks/context.js'
 import { CUSTOM_BUS_CHECKS } from '../../../accept/checks/custom-bus/index.js'
@@ -89,7 +90,11 @@ beforeAll(async () => {
   const failures = stack.node.findChild('BlockingFailures').node.defaultChild as CfnResource
   failures.addPropertyDeletionOverride('FifoQueue')
   failures.addPropertyDeletionOverride('ContentBasedDeduplication')
-  cloud = await LocalCloud.start({ authoriser: simulatedAuthoriser(), assembly: app.synth().directory })
+  cloud = await LocalCloud.start({
+    authoriser: simulatedAuthoriser(),
+    assembly: app.synth().directory,
+    seed: SEED,
+  })
   cloud.intercept(oddTemplates)
   cloud.intercept(maskedEvents)
   cloud.intercept(forgetfulBus)
