@@ -17,12 +17,13 @@ import { addBalances } from '../../examples/recipes/rebuild-a-view/stack.js'
 import { parcelSent } from '../../examples/recipes/repair/definitions.js'
 import { addRepair } from '../../examples/recipes/repair/stack.js'
 import { addGuideStack, type GuideStack } from '../patterns/guide-stack.js'
+import { checkoutPath } from '../support/checkout-path.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { itemsOf, setUpRecipes, synth } from './set-up.js'
 
 function addFunction(stack: Stack, id: string, file: string): NodejsFunction {
   return new NodejsFunction(stack, id, {
-    entry: `examples/recipes/${file}`,
+    entry: checkoutPath(`examples/recipes/${file}`),
     runtime: Runtime.NODEJS_24_X,
     memorySize: 256,
     timeout: Duration.seconds(30),
@@ -172,7 +173,7 @@ function runCommandOf(page: string, name: string, ...flags: string[]): ReturnTyp
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
   skipWaits(() => cloud.clock.now())
-  const text = readFileSync(`docs/recipes/${page}.md`, 'utf8')
+  const text = readFileSync(checkoutPath(`docs/recipes/${page}.md`), 'utf8')
   const [, command = ''] = new RegExp(`npx outbox (${name} [^\`\n]+)`).exec(text) ?? []
   const words = command.split(' ').filter((word) => word !== '<eventId>')
   return runCli([...words, ...flags, '--endpoint-url', cloud.endpoint, '--region', cloud.region])

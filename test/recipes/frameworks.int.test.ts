@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
 import { addToAmplify } from '../../examples/recipes/frameworks/amplify.js'
 import { OutboxStack } from '../../examples/recipes/frameworks/outbox-stack.js'
+import { checkoutPath } from '../support/checkout-path.js'
 import { gapsInGuarantee, itemsOf, setUpRecipes, synth } from './set-up.js'
 
 const WRITER = '../minimal/writer.ts'
@@ -36,7 +37,7 @@ function addStacksLikeAmplify(app: App): void {
 
 /** A function with the policy and the variables that serverless.yml names, and no other link to the outbox. */
 function addStackLikeServerless(app: App): void {
-  const config = readFileSync('examples/recipes/frameworks/serverless.yml', 'utf8').replace(
+  const config = readFileSync(checkoutPath('examples/recipes/frameworks/serverless.yml'), 'utf8').replace(
     /\$\{cf:(\w+)\.(\w+)\}/g,
     (variable, stack: string, output: string) =>
       cloud.outputs[stack]?.[output] ?? expect.unreachable(`No output for ${variable}`),

@@ -73,7 +73,7 @@ function applyExceptions(version: string, folder: string): void {
   }
 }
 
-/** One test finds its handlers from the working directory, and would run today's recipes in the release's stack. */
+/** Up to 0.9.0, one test finds its handlers from the working directory, and would run today's recipes. */
 function bundleOwnRecipes(folder: string): void {
   const file = join(folder, 'test/recipes/existing-data.int.test.ts')
   if (!existsSync(file)) return
