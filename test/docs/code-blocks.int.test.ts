@@ -6,7 +6,7 @@ import { compileBlocks } from './compile-blocks.js'
 it('every TypeScript block in the docs compiles, and so does each `@example`, which the reference shows', {
   timeout: 180_000,
 }, async () => {
-  // Recipes quote source files, which `tsc` compiles. test/recipes/pages.unit.test.ts compares the two.
+  // Recipes quote source files, which `tsc` compiles. recipe-quotes.unit.test.ts compares the two.
   const pages = PAGES.filter((page) => !page.startsWith('docs/recipes/'))
   const errors = await compileBlocks(pages)
   expect(errors.join('\n')).toBe('')
