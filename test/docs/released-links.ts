@@ -115,4 +115,5 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/verify.md#several-sources',
   ],
   '0.9.0': [],
+  '0.10.0': ['docs/recipes/fan-out.md'],
 }
