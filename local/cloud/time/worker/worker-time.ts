@@ -1,8 +1,6 @@
-import crypto from 'node:crypto'
-import { syncBuiltinESMExports } from 'node:module'
 import { setTimeout as realTimeout } from 'node:timers'
 import { setImmediate as turn } from 'node:timers/promises'
-import zlib from 'node:zlib'
+import { ThreadPoolWork } from './thread-pool-work.js'
 import { installVirtualDate } from './virtual-date.js'
 import { VirtualTimers } from './virtual-timers.js'
 
@@ -60,101 +58,5 @@ export class WorkerTime {
     const atWork = process.getActiveResourcesInfo().filter((resource) => !WAITING.has(resource))
     const held = Atomics.load(this.#heldCalls, 0)
     return atWork.length <= held && atWork.every((resource) => resource === CONNECTION)
-  }
-}
-
-type Callable = (this: unknown, ...args: unknown[]) => unknown
-
-/** Functions of node:crypto that work in another thread when they are given a callback. */
-const WITH_CALLBACK = [
-  'checkPrime',
-  'generateKey',
-  'generateKeyPair',
-  'generatePrime',
-  'hkdf',
-  'pbkdf2',
-  'randomBytes',
-  'randomFill',
-  'randomInt',
-  'scrypt',
-  'sign',
-  'verify',
-] as const
-
-/**
- * Counts compression and cryptography in Node's thread pool, which `process.getActiveResourcesInfo` does not show. It
- * wraps those functions, because hooks on every asynchronous resource would make each of the function's promises ten
- * times slower.
- */
-class ThreadPoolWork {
-  #inFlight = 0
-
-  get inFlight(): number {
-    return this.#inFlight
-  }
-
-  install(): void {
-    for (const name of WITH_CALLBACK) this.#replace(crypto, name, (original) => this.#withCallback(original))
-    const subtle: object = Object.getPrototypeOf(crypto.webcrypto.subtle)
-    for (const name of Object.getOwnPropertyNames(subtle)) {
-      if (name !== 'constructor') this.#replace(subtle, name, (original) => this.#withPromise(original))
-    }
-    for (let streams: object = zlib.Gzip.prototype; streams !== Object.prototype; ) {
-      for (const name of ['_transform', '_flush']) {
-        if (Object.hasOwn(streams, name))
-          this.#replace(streams, name, (original) => this.#withCallback(original))
-      }
-      // All compression formats share this base class, so stop here.
-      if (Object.hasOwn(streams, '_transform')) break
-      streams = Object.getPrototypeOf(streams)
-    }
-    syncBuiltinESMExports()
-  }
-
-  #replace(target: object, name: string, wrap: (original: Callable) => Callable): void {
-    const original: unknown = Reflect.get(target, name)
-    if (typeof original !== 'function') return
-    const wrapped = wrap(original as Callable)
-    // Copy the original's properties, including those that `util.promisify` looks for.
-    Object.defineProperties(wrapped, Object.getOwnPropertyDescriptors(original))
-    Object.defineProperty(target, name, { value: wrapped, configurable: true, writable: true })
-  }
-
-  #withCallback(original: Callable): Callable {
-    const begin = (): (() => void) => this.#begin()
-    return function wrapped(this: unknown, ...args: unknown[]): unknown {
-      const callback = args.at(-1)
-      if (typeof callback !== 'function') return Reflect.apply(original, this, args)
-      const end = begin()
-      const ended = function (this: unknown, ...results: unknown[]): unknown {
-        end()
-        return Reflect.apply(callback, this, results)
-      }
-      try {
-        return Reflect.apply(original, this, [...args.slice(0, -1), ended])
-      } catch (error) {
-        end()
-        throw error
-      }
-    }
-  }
-
-  #withPromise(original: Callable): Callable {
-    const begin = (): (() => void) => this.#begin()
-    return function wrapped(this: unknown, ...args: unknown[]): unknown {
-      const end = begin()
-      const result = Reflect.apply(original, this, args)
-      void Promise.resolve(result).then(end, end)
-      return result
-    }
-  }
-
-  #begin(): () => void {
-    this.#inFlight += 1
-    let isOver = false
-    return () => {
-      if (!isOver) this.#inFlight -= 1
-      isOver = true
-    }
   }
 }
