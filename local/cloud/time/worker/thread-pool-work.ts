@@ -1,5 +1,7 @@
 import crypto from 'node:crypto'
+import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { isPromise } from 'node:util/types'
 import zlib from 'node:zlib'
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown
@@ -20,10 +22,13 @@ const WITH_CALLBACK = [
   'verify',
 ] as const
 
+/** An operation that ends by itself has a synchronous form too. That leaves out watchers and streams. */
+const FILE_OPERATIONS = Object.keys(fs).filter((name) => `${name}Sync` in fs)
+
 /**
- * Counts compression and cryptography in Node's thread pool, which `process.getActiveResourcesInfo` does not show. It
- * wraps those functions, because hooks on every asynchronous resource would make each of the function's promises ten
- * times slower.
+ * Counts the work in other threads that `process.getActiveResourcesInfo` does not show: compression, cryptography, compiling
+ * WebAssembly and, on Node 26, some file operations. It wraps those functions, because hooks on every asynchronous resource
+ * would make each of the function's promises ten times slower.
  */
 export class ThreadPoolWork {
   #inFlight = 0
@@ -37,6 +42,12 @@ export class ThreadPoolWork {
     const subtle: object = Object.getPrototypeOf(crypto.webcrypto.subtle)
     for (const name of Object.getOwnPropertyNames(subtle)) {
       if (name !== 'constructor') this.#replace(subtle, name, (original) => this.#withPromise(original))
+    }
+    for (const name of ['compile', 'instantiate'])
+      this.#replace(Reflect.get(globalThis, 'WebAssembly'), name, (original) => this.#withPromise(original))
+    for (const name of FILE_OPERATIONS) {
+      this.#replace(fs, name, (original) => this.#withCallback(original))
+      this.#replace(fs.promises, name, (original) => this.#withPromise(original))
     }
     for (let streams: object = zlib.Gzip.prototype; streams !== Object.prototype; ) {
       for (const name of ['_transform', '_flush']) {
@@ -81,10 +92,9 @@ export class ThreadPoolWork {
   #withPromise(original: Callable): Callable {
     const begin = (): (() => void) => this.#begin()
     return function wrapped(this: unknown, ...args: unknown[]): unknown {
-      const end = begin()
       const result = Reflect.apply(original, this, args)
-      void Promise.resolve(result).then(end, end)
-      return result
+      // The caller gets the new promise, so a rejection that it ignores is still unhandled.
+      return isPromise(result) ? result.finally(begin()) : result
     }
   }
 

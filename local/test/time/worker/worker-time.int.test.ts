@@ -134,6 +134,52 @@ describe('timers in a function', () => {
     expect(await invocation).toBe('finished')
   })
 
+  it.each([
+    'fs.promises.readFile(file)',
+    'promisify(fs.readFile)(file)',
+    'writeFile(file, bytes)',
+    'promisify(fs.appendFile)(file, bytes)',
+    "fs.promises.cp(folder + '/from', folder + '/to', { recursive: true })",
+    'WebAssembly.compile(emptyModule)',
+    'WebAssembly.instantiate(emptyModule)',
+  ])('the cloud is not idle while a function waits for %s', async (work) => {
+    const { clock, invoke, logLine } = await setUpFunction(
+      `import fs from 'node:fs'
+       import { writeFile } from 'node:fs/promises'
+       import { promisify } from 'node:util'
+       export const handler = async () => {
+         const folder = process.env.LAMBDA_TASK_ROOT
+         const file = folder + '/from/file'
+         const bytes = Buffer.alloc(1_000)
+         const emptyModule = Buffer.from('0061736d01000000', 'hex')
+         fs.mkdirSync(folder + '/from')
+         fs.writeFileSync(file, bytes)
+         console.log('begun')
+         for (const end = performance.now() + 200; performance.now() < end; ) await ${work}
+         return 'finished'
+       }`,
+      { properties: { Timeout: 60 } },
+    )
+    const invocation = invoke({})
+    await logLine('begun')
+    await clock.advance('1d')
+    expect(await invocation).toBe('finished')
+  })
+
+  it.each(["readFile('no-such-file')", "webcrypto.subtle.digest('no-such-hash', Buffer.alloc(1))"])(
+    'a function ends if %s fails and nothing awaits it',
+    async (work) => {
+      const { lambda } = await setUpFunction(
+        `import { webcrypto } from 'node:crypto'
+         import { readFile } from 'node:fs/promises'
+         export const handler = () => new Promise(() => { ${work} })`,
+        { properties: { Timeout: 10 } },
+      )
+      const { outcome } = await lambda.invoke('{}')
+      expect(outcome).toMatchObject({ error: { errorType: 'Runtime.UnhandledPromiseRejection' } })
+    },
+  )
+
   it('a killed function reports an exit, not a timeout, even if the clock advances at the same time', async () => {
     const { clock, lambda, logLine } = await setUpFunction(
       `export const handler = () => { console.log('begun'); return new Promise(() => {}) }`,
