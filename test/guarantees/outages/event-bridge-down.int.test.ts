@@ -45,6 +45,14 @@ async function setUp(shortProps: TransactionalOutboxProps, { shards }: Outage): 
   return setUpOutage({ props: () => shortProps, local: { streams: { shards, ...IN_COMMIT_ORDER } } })
 }
 
+/**
+ * The long form's backlog can keep the engine of a slow machine so busy that marks time out. As docs/guarantees.md says,
+ * each failed mark may repeat its event once.
+ */
+function allowedRepeats({ watch }: OutageSetup): ReadonlyMap<string, number> {
+  return IS_LONG ? watch.timedOutMarks : new Map()
+}
+
 /** Advances the clock until every event has arrived, but by at most `within` milliseconds. */
 async function drain({ cloud, ledger }: OutageSetup, within: number): Promise<void> {
   const end = cloud.clock.now() + within
@@ -85,7 +93,7 @@ async function writeDuringOutage(
 }
 
 // No record gets older than the mapping's limit of an hour, so the relay holds its shards and continues where it
-// stopped. No response is lost and no mark fails, so there are no duplicates.
+// stopped. No response is lost, so the outage causes no duplicates.
 it.each(SHORTER_THAN_RECORD_AGE)(
   'the relay delivers everything once and in order after EventBridge was down for $lasting, at $load',
   async (outage) => {
@@ -93,7 +101,7 @@ it.each(SHORTER_THAN_RECORD_AGE)(
     await writeDuringOutage(outage, setup)
     // The mapping's longest backoff is much shorter than this.
     await drain(setup, 2 * MINUTE)
-    await expectSettled(setup)
+    await expectSettled(setup, { allowedRepeats: allowedRepeats(setup) })
     expectOrder(setup)
     const { watch, sweeper } = setup
     expect(watch.sentBy(sweeper).size).toBe(0)
@@ -102,7 +110,7 @@ it.each(SHORTER_THAN_RECORD_AGE)(
 )
 
 // When the outage ends, most records are older than the mapping's limit (ten minutes in the short form). The sweeper
-// takes no event that the relay may still hold, so there are no duplicates.
+// takes no event that the relay may still hold, so the outage causes no duplicates.
 it.each([BUSY_LOAD, CALM_LOAD])(
   'the sweeper delivers what the mapping gave up on while EventBridge was down for 3 h, at $load',
   async (rate) => {
@@ -118,9 +126,11 @@ it.each([BUSY_LOAD, CALM_LOAD])(
     // The grace period is the limit plus 15 minutes, and then even the youngest event is due. In the long form, the
     // backlog takes many sweeps.
     await drain(setup, IS_LONG ? 6 * HOUR : 30 * MINUTE)
-    await expectSettled(setup)
+    await expectSettled(setup, { allowedRepeats: allowedRepeats(setup) })
     const sent = { byRelay: watch.sentBy(relay), bySweeper: watch.sentBy(sweeper) }
-    expect(sent.byRelay.size + sent.bySweeper.size).toBe(writer.written.length)
+    expect(new Set([...sent.byRelay, ...sent.bySweeper]).size).toBe(writer.written.length)
+    const byBoth = [...sent.byRelay].filter((eventId) => sent.bySweeper.has(eventId))
+    expect(byBoth.filter((eventId) => !allowedRepeats(setup).has(eventId))).toEqual([])
     expect(sent.byRelay).toContain(writer.written.at(-1)?.eventId)
     expect(sent.bySweeper).toContain(writer.written.at(0)?.eventId)
   },

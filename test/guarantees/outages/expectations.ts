@@ -6,6 +6,8 @@ import type { OutageSetup } from './set-up.js'
 interface SettledOptions {
   /** The most duplicates allowed, for all events together. @default 0 */
   readonly duplicates?: number
+  /** For each event ID, how many of its duplicates don't count towards `duplicates`. @default - none */
+  readonly allowedRepeats?: ReadonlyMap<string, number>
 }
 
 /** An upper bound for a delivery by the relay, even on a slow machine. Waiting for a sweep takes much longer. */
@@ -20,14 +22,18 @@ const FAILURE_ATTRIBUTES = ['obAttempts', 'obFailedAt', 'obError', 'obDiedAt', '
  */
 export async function expectSettled(
   setup: OutageSetup,
-  { duplicates: bound = 0 }: SettledOptions = {},
+  { duplicates: bound = 0, allowedRepeats = new Map() }: SettledOptions = {},
 ): Promise<void> {
   const { cloud, ledger, writer, watch } = setup
   await cloud.quiet()
   const { lost, phantom, altered, duplicates, arrived } = ledger.balance()
   expect({ lost, phantom, altered }).toEqual({ lost: [], phantom: [], altered: [] })
   expect(arrived).toBe(writer.written.length)
-  expect(duplicates).toBeLessThanOrEqual(bound)
+  const allowed = [...allowedRepeats].reduce(
+    (sum, [eventId, repeats]) => sum + Math.min(repeats, ledger.arrivalsOf(eventId).length - 1),
+    0,
+  )
+  expect(duplicates - allowed).toBeLessThanOrEqual(bound)
 
   const rows = await readRows(setup)
   expect(rows).toHaveLength(writer.written.length)

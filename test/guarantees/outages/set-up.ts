@@ -109,6 +109,8 @@ class CallCounter {
   givenUp = 0
   /** IDs of the events that the bus accepted, in that order. */
   readonly accepted: string[] = []
+  /** For each event ID, how often a function logged that it had sent the event, but that marking its row timed out. */
+  readonly timedOutMarks: Map<string, number> = new Map()
   readonly #setup: OutboxCloudSetup
   /** For each caller, the IDs of the events that it sent in successful calls. */
   readonly #sent = new Map<string, Set<string>>()
@@ -117,6 +119,12 @@ class CallCounter {
     this.#setup = setup
     setup.cloud.listen({
       onCall: (call) => this.#count(call),
+      onLogLine: ({ line }) => {
+        if (!line.includes('"outcome":"published"')) return
+        const { eventId, errorCode } = JSON.parse(line)
+        if (errorCode === 'TimeoutError')
+          this.timedOutMarks.set(eventId, (this.timedOutMarks.get(eventId) ?? 0) + 1)
+      },
       onEvent: ({ detailText }) => {
         const { metadata } = JSON.parse(detailText) as { readonly metadata?: { readonly eventId: string } }
         if (metadata !== undefined) this.accepted.push(metadata.eventId)
