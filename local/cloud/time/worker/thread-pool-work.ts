@@ -1,6 +1,7 @@
 import crypto from 'node:crypto'
 import fs from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { Transform } from 'node:stream'
 import { isPromise } from 'node:util/types'
 import zlib from 'node:zlib'
 
@@ -8,7 +9,11 @@ type Callable = (this: unknown, ...args: unknown[]) => unknown
 
 /** Functions of node:crypto that work in another thread when they are given a callback. */
 const WITH_CALLBACK = [
+  'argon2',
   'checkPrime',
+  'decapsulate',
+  'diffieHellman',
+  'encapsulate',
   'generateKey',
   'generateKeyPair',
   'generatePrime',
@@ -76,7 +81,10 @@ export class ThreadPoolWork {
       const callback = args.at(-1)
       if (typeof callback !== 'function') return Reflect.apply(original, this, args)
       const end = begin()
+      // On bad input, zlib closes its stream and never calls back.
+      const stream = this instanceof Transform ? this.once('close', end) : undefined
       const ended = function (this: unknown, ...results: unknown[]): unknown {
+        stream?.off('close', end)
         end()
         return Reflect.apply(callback, this, results)
       }
@@ -93,8 +101,10 @@ export class ThreadPoolWork {
     const begin = (): (() => void) => this.#begin()
     return function wrapped(this: unknown, ...args: unknown[]): unknown {
       const result = Reflect.apply(original, this, args)
+      // A stream that is written to a file may wait for a timer. Node shows each of its writes anyway.
+      if (!isPromise(result) || args.some((arg) => Symbol.asyncIterator in Object(arg))) return result
       // The caller gets the new promise, so a rejection that it ignores is still unhandled.
-      return isPromise(result) ? result.finally(begin()) : result
+      return result.finally(begin())
     }
   }
 

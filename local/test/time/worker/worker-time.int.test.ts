@@ -126,7 +126,7 @@ describe('timers in a function', () => {
          ${work}
          return 'finished'
        }`,
-      { properties: { Timeout: 3 } },
+      { properties: { Timeout: 60 } },
     )
     const invocation = invoke({})
     await logLine('begun')
@@ -173,12 +173,33 @@ describe('timers in a function', () => {
         `import { webcrypto } from 'node:crypto'
          import { readFile } from 'node:fs/promises'
          export const handler = () => new Promise(() => { ${work} })`,
-        { properties: { Timeout: 10 } },
+        { properties: { Timeout: 60 } },
       )
       const { outcome } = await lambda.invoke('{}')
       expect(outcome).toMatchObject({ error: { errorType: 'Runtime.UnhandledPromiseRejection' } })
     },
   )
+
+  it.each([
+    ['after gunzip has failed', "await promisify(gunzip)('not gzip').catch(() => {}); await sleep(600_000)"],
+    [
+      'while it streams into a file',
+      "await writeFile(new URL('file', import.meta.url), (async function* () { yield sleep(600_000, 'text') })())",
+    ],
+  ])('time passes for a function that waits for a timer %s', async (_name, work) => {
+    const { clock, invoke, logLine } = await setUpFunction(
+      `import { writeFile } from 'node:fs/promises'
+       import { setTimeout as sleep } from 'node:timers/promises'
+       import { promisify } from 'node:util'
+       import { gunzip } from 'node:zlib'
+       export const handler = async () => { console.log('begun'); ${work}; return 'finished' }`,
+      { properties: { Timeout: 900 } },
+    )
+    const invocation = invoke({})
+    await logLine('begun')
+    await clock.advance('14m')
+    expect(await invocation).toBe('finished')
+  })
 
   it('a killed function reports an exit, not a timeout, even if the clock advances at the same time', async () => {
     const { clock, lambda, logLine } = await setUpFunction(
