@@ -31,6 +31,14 @@ const WITH_CALLBACK = [
 const FILE_OPERATIONS = Object.keys(fs).filter((name) => `${name}Sync` in fs)
 
 /**
+ * Whether an argument is a stream to write, or has a `filter` for `cp`. Such a call is not counted, because it may only be
+ * waiting for a timer. Node shows each of its reads and writes anyway.
+ */
+function runsCallersCode(argument: unknown): boolean {
+  return Symbol.asyncIterator in Object(argument) || Object.hasOwn(Object(argument), 'filter')
+}
+
+/**
  * Counts the work in other threads that `process.getActiveResourcesInfo` does not show: compression, cryptography, compiling
  * WebAssembly and, on Node 26, some file operations. It wraps those functions, because hooks on every asynchronous resource
  * would make each of the function's promises ten times slower.
@@ -79,7 +87,8 @@ export class ThreadPoolWork {
     const begin = (): (() => void) => this.#begin()
     return function wrapped(this: unknown, ...args: unknown[]): unknown {
       const callback = args.at(-1)
-      if (typeof callback !== 'function') return Reflect.apply(original, this, args)
+      if (typeof callback !== 'function' || args.some(runsCallersCode))
+        return Reflect.apply(original, this, args)
       const end = begin()
       // On bad input, zlib closes its stream and never calls back.
       const stream = this instanceof Transform ? this.once('close', end) : undefined
@@ -101,8 +110,7 @@ export class ThreadPoolWork {
     const begin = (): (() => void) => this.#begin()
     return function wrapped(this: unknown, ...args: unknown[]): unknown {
       const result = Reflect.apply(original, this, args)
-      // A stream that is written to a file may wait for a timer. Node shows each of its writes anyway.
-      if (!isPromise(result) || args.some((arg) => Symbol.asyncIterator in Object(arg))) return result
+      if (!isPromise(result) || args.some(runsCallersCode)) return result
       // The caller gets the new promise, so a rejection that it ignores is still unhandled.
       return result.finally(begin())
     }

@@ -186,9 +186,14 @@ describe('timers in a function', () => {
       'while it streams into a file',
       "await writeFile(new URL('file', import.meta.url), (async function* () { yield sleep(600_000, 'text') })())",
     ],
+    ...['fs.promises.cp', 'promisify(fs.cp)'].map((cp) => [
+      `in the filter of ${cp}`,
+      `await ${cp}(new URL(import.meta.url), new URL('copy', import.meta.url), { filter: () => sleep(600_000, true) })`,
+    ]),
   ])('time passes for a function that waits for a timer %s', async (_name, work) => {
     const { clock, invoke, logLine } = await setUpFunction(
-      `import { writeFile } from 'node:fs/promises'
+      `import fs from 'node:fs'
+       import { writeFile } from 'node:fs/promises'
        import { setTimeout as sleep } from 'node:timers/promises'
        import { promisify } from 'node:util'
        import { gunzip } from 'node:zlib'
