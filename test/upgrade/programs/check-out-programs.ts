@@ -41,7 +41,7 @@ export function checkOutPrograms(version: string): string {
 
   applyExceptions(version, folder)
   stopIdleSweeps(folder)
-  bundleOwnRecipes(folder)
+  useOwnRecipes(folder)
   return folder
 }
 
@@ -73,12 +73,17 @@ function applyExceptions(version: string, folder: string): void {
   }
 }
 
-/** Up to 0.9.0, one test finds its handlers from the working directory, and would run today's recipes. */
-function bundleOwnRecipes(folder: string): void {
-  const file = join(folder, 'test/recipes/existing-data.int.test.ts')
-  if (!existsSync(file)) return
-  const ownEntry = "entry: import.meta.dirname + '/../../' + `examples/"
-  writeFileSync(file, readFileSync(file, 'utf8').replace('entry: `examples/', ownEntry))
+/** Up to 0.9.0, two tests find an example's files from the working directory, and would run today's recipes. */
+function useOwnRecipes(folder: string): void {
+  const files = ['existing-data.int', 'json-schema.unit'].map((test) =>
+    join(folder, `test/recipes/${test}.test.ts`),
+  )
+  const relativePath = /(?<=entry: |'contracts', )(?=[`']examples\/)/
+  for (const file of files.filter(existsSync))
+    writeFileSync(
+      file,
+      readFileSync(file, 'utf8').replace(relativePath, "import.meta.dirname + '/../../' + "),
+    )
 }
 
 /**
