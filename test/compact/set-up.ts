@@ -10,7 +10,6 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
-import { build } from 'esbuild'
 import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, onTestFinished, vi } from 'vitest'
@@ -19,6 +18,7 @@ import { systemClock } from '../../lib/util/clock.js'
 import { chunk } from '../../lib/util/collections.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { runInShop } from '../support/cli/run-cli.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
 
 /** `Mail` and `Audit` are in the outbox's stack `Shop`. `Ledger` is ordered, and `Feed` has a FIFO queue. */
@@ -87,8 +87,7 @@ function synthesise(folder: string, names: readonly ConsumerName[], { compact, i
 /** Deploys an outbox with a key and these consumers, with IAM enforced, for one test. */
 export async function setUpShop(names: readonly ConsumerName[], release: Release) {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-compact-'))
-  const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
-  await build({ stdin, outfile: join(folder, 'code', 'index.cjs'), bundle: true, platform: 'node' })
+  bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
   const cloud = await startEnforcedCloud({ assembly: synthesise(folder, names, release) })
   const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)

@@ -5,9 +5,9 @@ import { CloudWatchClient, DescribeAlarmsCommand } from '@aws-sdk/client-cloudwa
 import { DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { build } from 'esbuild'
 import { expect, it, onTestFinished } from 'vitest'
 import { keptKey } from '../../lib/dead-letter/kept-letter.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
@@ -26,8 +26,7 @@ const HANDLER = `
 async function setUp(contents: string, inbox?: { effects: 'transaction' }) {
   const code = await mkdtemp(join(tmpdir(), 'outbox-retry-alarms-'))
   onTestFinished(() => rm(code, { recursive: true }))
-  const stdin = { contents, resolveDir: import.meta.dirname }
-  await build({ stdin, outfile: join(code, 'index.cjs'), bundle: true, platform: 'node' })
+  bundleFunction({ contents, resolveDir: import.meta.dirname }, code)
   const { cloud, outbox } = await setUpOutboxCloud(
     () => ({ sweeper: { interval: Duration.hours(1) } }),
     {},

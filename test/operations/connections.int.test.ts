@@ -17,9 +17,9 @@ import {
 import { Duration, Stack } from 'aws-cdk-lib'
 import type { CfnRule } from 'aws-cdk-lib/aws-events'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { build } from 'esbuild'
 import { defineConsumer } from 'serverless-outbox'
 import { afterAll, expect, vi } from 'vitest'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
 import { CONNECTIONS } from './headings.js'
 import { setUpRunbook } from './set-up.js'
@@ -42,8 +42,7 @@ const VIEW_HANDLER = `
 
 const viewCode = await mkdtemp(join(tmpdir(), 'outbox-connections-'))
 afterAll(() => rm(viewCode, { recursive: true }))
-const stdin = { contents: VIEW_HANDLER, resolveDir: import.meta.dirname }
-await build({ stdin, outfile: join(viewCode, 'index.cjs'), bundle: true, platform: 'node' })
+bundleFunction({ contents: VIEW_HANDLER, resolveDir: import.meta.dirname }, viewCode)
 
 const setup = await setUpRunbook({
   props: {

@@ -7,7 +7,6 @@ import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration, Stack } from 'aws-cdk-lib'
 import { Code } from 'aws-cdk-lib/aws-lambda'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
-import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, expect, vi } from 'vitest'
@@ -15,6 +14,7 @@ import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { runCli } from '../support/cli/run-cli.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { shellWords } from '../support/docs/shell.js'
 import { runAwsCli } from './aws-cli.js'
 import { SERVICE_ALARMS, SERVICE_PROCEDURES } from './headings.js'
@@ -34,15 +34,7 @@ useShortPolls()
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-services-'))
 afterAll(() => rm(code, { recursive: true }))
-await build({
-  entryPoints: [join(import.meta.dirname, 'service-handlers.ts')],
-  outfile: join(code, 'index.cjs'),
-  bundle: true,
-  minify: true,
-  platform: 'node',
-  mainFields: ['module', 'main'],
-  logLevel: 'error',
-})
+bundleFunction(join(import.meta.dirname, 'service-handlers.ts'), code)
 
 let bug: Bug = 'none'
 

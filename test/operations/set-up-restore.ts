@@ -6,12 +6,12 @@ import { type DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/l
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
-import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect } from 'vitest'
 import { addFunction } from '../../cli/test/commands/set-up.js'
 import { type ConsumerSpec, definitionOf } from '../docs/procedures/definitions.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import type { Stubs } from './aws-cli.js'
 
 /** Like a restore, this copies the keys, indexes and items, but not the stream or the TTL setting. */
@@ -85,15 +85,7 @@ export async function setUpApp(): Promise<(version: Version) => string> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-restore-'))
   afterAll(() => rm(folder, { recursive: true }))
   const code = join(folder, 'code')
-  await build({
-    entryPoints: ['test/docs/procedures/functions.ts'],
-    outfile: join(code, 'index.js'),
-    bundle: true,
-    minify: true,
-    platform: 'node',
-    mainFields: ['module', 'main'],
-    logLevel: 'error',
-  })
+  bundleFunction('test/docs/procedures/functions.ts', code)
   let count = 0
   return ({ outboxTable, inboxTable, grantsPause = true }) => {
     const outdir = join(folder, String(++count))

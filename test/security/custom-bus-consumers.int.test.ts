@@ -10,12 +10,12 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { build } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { override } from '../support/cdk/outbox-stack.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `
@@ -31,12 +31,7 @@ const HANDLER = `
   })`
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-subscribers-'))
-await build({
-  stdin: { contents: HANDLER, resolveDir: import.meta.dirname },
-  outfile: join(folder, 'code', 'index.cjs'),
-  bundle: true,
-  platform: 'node',
-})
+bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
 const cloud = await startEnforcedCloud({ assembly: synthesise() })
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const queues = new SQSClient(cloud.clientConfig)

@@ -8,11 +8,11 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code } from 'aws-cdk-lib/aws-lambda'
-import { build } from 'esbuild'
 import type { ConsumerDefinition } from 'serverless-outbox'
 import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import { shellLines } from '../../support/docs/shell.js'
 import { runSample, sampleWith } from '../stack-samples.js'
 import { type ConsumerSpec, definitionOf } from './definitions.js'
@@ -49,15 +49,7 @@ export function commandsIn(page: string, heading: string): string[] {
 export async function setUpVersions(): Promise<(version: Version) => string> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-procedures-'))
   afterAll(() => rm(folder, { recursive: true }))
-  await build({
-    entryPoints: ['test/docs/procedures/functions.ts'],
-    outfile: join(folder, 'code', 'index.js'),
-    bundle: true,
-    minify: true,
-    platform: 'node',
-    mainFields: ['module', 'main'],
-    logLevel: 'error',
-  })
+  bundleFunction('test/docs/procedures/functions.ts', join(folder, 'code'))
   let count = 0
   return (version) => {
     count += 1

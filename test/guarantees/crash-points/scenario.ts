@@ -5,10 +5,10 @@ import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { BatchGetCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { build } from 'esbuild'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { AwsError } from 'serverless-outbox/local'
 import { expect, onTestFinished } from 'vitest'
+import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import { type OutboxCloudSetup, RELAY } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import type { Row } from '../../support/cloud/rows.js'
@@ -168,13 +168,7 @@ function stateOf({ pk, obStatus, obShard }: Row): string {
 export async function bundleWriter(): Promise<(stack: Stack, outbox: TransactionalOutbox) => void> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-crash-points-'))
   onTestFinished(() => rm(folder, { recursive: true }))
-  await build({
-    entryPoints: [join(import.meta.dirname, 'writer.ts')],
-    outfile: join(folder, 'index.cjs'),
-    bundle: true,
-    platform: 'node',
-    mainFields: ['module', 'main'],
-  })
+  bundleFunction(join(import.meta.dirname, 'writer.ts'), folder)
   return (stack, outbox) => {
     const writer = new LambdaFunction(stack, 'Writer', {
       runtime: Runtime.NODEJS_24_X,

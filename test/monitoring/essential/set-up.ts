@@ -8,7 +8,6 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
-import { build } from 'esbuild'
 import { defineConsumer, Outbox } from 'serverless-outbox'
 import {
   type ConsumerRetryProps,
@@ -22,6 +21,7 @@ import { onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
+import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { thingHappened } from '../../support/events.js'
 
@@ -97,9 +97,8 @@ function keeperPath({ consumer, compact }: ShopOptions): string {
 /** Deploys an outbox with the essential alarms and their default thresholds, for one test. */
 export async function setUpShop(options: ShopOptions) {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-essential-'))
-  const stdin = { contents: HANDLER, resolveDir: import.meta.dirname }
   if (options.consumer !== undefined)
-    await build({ stdin, outfile: join(folder, 'code', 'index.cjs'), bundle: true, platform: 'node' })
+    bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
   const cloud = await startEnforcedCloud({
     assembly: synthesise(folder, options.compact ? undefined : 'essential', options),
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },

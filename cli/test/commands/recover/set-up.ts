@@ -1,15 +1,14 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, StreamViewType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Construct } from 'constructs'
-import { build } from 'esbuild'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
+import { bundleFunction } from '../../../../test/support/cloud/bundle-function.js'
 import { addFunction } from '../set-up.js'
 
 /** What differs from one deployment to the next. */
@@ -32,17 +31,7 @@ export interface Version {
 export async function setUpVersions(): Promise<(version: Version) => string> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-versions-'))
   afterAll(() => rm(folder, { recursive: true }))
-  await build({
-    entryPoints: [fileURLToPath(new URL('./ledger-consumer.ts', import.meta.url))],
-    outfile: join(folder, 'code', 'index.mjs'),
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    mainFields: ['module', 'main'],
-    tsconfig: fileURLToPath(new URL('../../../../tsconfig.json', import.meta.url)),
-    banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);" },
-    logLevel: 'error',
-  })
+  bundleFunction(join(import.meta.dirname, 'ledger-consumer.ts'), join(folder, 'code'))
   let count = 0
   return (version) => {
     count += 1

@@ -1,10 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
-import { build } from 'esbuild'
 import { Outbox } from 'serverless-outbox'
 import { AwsError } from 'serverless-outbox/local'
 import { afterAll, onTestFinished } from 'vitest'
@@ -13,6 +11,7 @@ import { systemClock } from '../../../../lib/util/clock.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import type { CliResult } from '../../../../test/support/cli/run-cli.js'
+import { bundleFunction } from '../../../../test/support/cloud/bundle-function.js'
 import { thingHappened } from '../../../../test/support/events.js'
 import { runReplay as replay } from '../../../commands/replay/command.js'
 import type { ReplayOptions } from '../../../commands/replay/options.js'
@@ -38,18 +37,7 @@ const MARK = 'handled '
 async function bundleConsumer(): Promise<string> {
   const code = await mkdtemp(join(tmpdir(), 'outbox-replay-'))
   afterAll(() => rm(code, { recursive: true }))
-  await build({
-    entryPoints: [fileURLToPath(new URL('./logging-consumer.ts', import.meta.url))],
-    outfile: join(code, 'index.mjs'),
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    target: 'node20',
-    mainFields: ['module', 'main'],
-    tsconfig: fileURLToPath(new URL('../../../../tsconfig.json', import.meta.url)),
-    banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);" },
-    logLevel: 'error',
-  })
+  bundleFunction(join(import.meta.dirname, 'logging-consumer.ts'), code)
   return code
 }
 

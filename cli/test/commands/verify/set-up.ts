@@ -1,7 +1,6 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient } from '@aws-sdk/client-eventbridge'
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
@@ -10,13 +9,13 @@ import { App, Duration, NestedStack, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, Table } from 'aws-cdk-lib/aws-dynamodb'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { build } from 'esbuild'
 import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, expect, vi } from 'vitest'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { bundleFunction } from '../../../../test/support/cloud/bundle-function.js'
 import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import type { Resent } from '../../../commands/verify/resend.js'
 import type { Verification } from '../../../commands/verify/verification.js'
@@ -120,18 +119,7 @@ export function countsIn({ consumers }: Verification): Record<string, object> {
 export async function setUp(props: Props, consumers: readonly Deployed[]) {
   useShortPolls()
   const folder = await mkdtemp(join(tmpdir(), 'outbox-verify-'))
-  await build({
-    entryPoints: [fileURLToPath(new URL('./recording-consumer.ts', import.meta.url))],
-    outfile: join(folder, 'code', 'index.mjs'),
-    bundle: true,
-    minify: true,
-    platform: 'node',
-    format: 'esm',
-    mainFields: ['module', 'main'],
-    tsconfig: fileURLToPath(new URL('../../../../tsconfig.json', import.meta.url)),
-    banner: { js: "import{createRequire}from'node:module';const require=createRequire(import.meta.url);" },
-    logLevel: 'error',
-  })
+  bundleFunction(join(import.meta.dirname, 'recording-consumer.ts'), join(folder, 'code'))
   let versions = 0
   const assembly = (some: readonly Deployed[], changed: TransactionalOutboxProps = {}) =>
     synth(join(folder, String(++versions)), join(folder, 'code'), { ...props, ...changed }, some)

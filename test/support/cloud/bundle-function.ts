@@ -1,0 +1,40 @@
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { buildSync } from 'esbuild'
+import { BundleCache } from '../../../scripts/bundle-cache.js'
+
+const ROOT = resolve(import.meta.dirname, '../../..')
+
+/** The path of a file, or TypeScript code with the folder that its imports start from. */
+type Source = string | { readonly contents: string; readonly resolveDir: string }
+
+/**
+ * Bundles a function's code with the SDK, as `index.cjs` in the folder. The bundle is as small as possible, because every
+ * cold start reads it. Tests with the same source share one build.
+ */
+export function bundleFunction(source: Source, folder: string): void {
+  const cache = new BundleCache(ROOT, ['function', source])
+  const { code } = cache.read<'code'>() ?? build(source, cache)
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'index.cjs'), code)
+}
+
+function build(source: Source, cache: BundleCache): { readonly code: Uint8Array } {
+  const { outputFiles, metafile } = buildSync({
+    ...(typeof source === 'string' ? { entryPoints: [source] } : { stdin: { ...source, loader: 'ts' } }),
+    absWorkingDir: ROOT,
+    tsconfig: 'tsconfig.json',
+    bundle: true,
+    minify: true,
+    platform: 'node',
+    mainFields: ['module', 'main'],
+    write: false,
+    metafile: true,
+    logLevel: 'silent',
+  })
+  const outputs = { code: Buffer.concat(outputFiles.map(({ contents }) => contents)) }
+  const inputs = Object.keys(metafile.inputs).filter((input) => input !== '<stdin>')
+  // This file has the settings.
+  cache.write(outputs, [...inputs, import.meta.filename])
+  return outputs
+}
