@@ -5,8 +5,8 @@ import { type App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
+import { buildSync } from 'esbuild'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { bundleFunction } from '../support/cloud/bundle-function.js'
 
 /** A stack whose outbox has the ID `Outbox`. */
 export interface Service {
@@ -51,7 +51,15 @@ export function addGuideStack(app: App, props: TransactionalOutboxProps = {}): G
  */
 export function pageFunction(stack: Stack, id: string, code: string, exported = 'handler'): LambdaFunction {
   const folder = mkdtempSync(join(tmpdir(), 'page-function-'))
-  bundleFunction({ contents: code, resolveDir: import.meta.dirname }, folder)
+  buildSync({
+    stdin: { contents: code, loader: 'ts', resolveDir: import.meta.dirname },
+    outfile: join(folder, 'index.js'),
+    tsconfig: 'tsconfig.json',
+    bundle: true,
+    platform: 'node',
+    mainFields: ['module', 'main'],
+    logLevel: 'silent',
+  })
   return new LambdaFunction(stack, id, {
     code: Code.fromAsset(folder),
     handler: `index.${exported}`,
