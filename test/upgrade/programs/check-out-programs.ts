@@ -73,17 +73,14 @@ function applyExceptions(version: string, folder: string): void {
   }
 }
 
-/** Up to 0.9.0, two tests find an example's files from the working directory, and would run today's recipes. */
+/** Up to 0.9.0, these tests find an example's files from the working directory, and would run today's recipes. */
 function useOwnRecipes(folder: string): void {
-  const files = ['existing-data.int', 'json-schema.unit'].map((test) =>
-    join(folder, `test/recipes/${test}.test.ts`),
-  )
-  const relativePath = /(?<=entry: |'contracts', )(?=[`']examples\/)/
-  for (const file of files.filter(existsSync))
-    writeFileSync(
-      file,
-      readFileSync(file, 'utf8').replace(relativePath, "import.meta.dirname + '/../../' + "),
-    )
+  const beforePath = /(?<=entry: |config = readFileSync\(|'contracts', )(?=[`']examples\/)/
+  const ownRoot = "import.meta.dirname + '/../../' + "
+  for (const test of ['existing-data.int', 'frameworks.int', 'json-schema.unit']) {
+    const file = join(folder, `test/recipes/${test}.test.ts`)
+    if (existsSync(file)) writeFileSync(file, readFileSync(file, 'utf8').replace(beforePath, ownRoot))
+  }
 }
 
 /**
