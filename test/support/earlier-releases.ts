@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
@@ -56,14 +57,20 @@ export function releaseConstructs(version: string): Promise<typeof Constructs> {
 export async function releaseModules<Module>(version: string, paths: readonly string[]): Promise<Module> {
   const folder = checkOut(version, ['lib', ...paths.map((path) => path.replace(/\/.*/, ''))])
   try {
-    const outfile = join(folder, 'index.mjs')
-    const contents = paths.map((path) => `export * from './${path}.ts'`).join('\n')
-    const stdin = { contents, resolveDir: folder }
-    await build({ stdin, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
-    return await import(pathToFileURL(outfile).href)
+    return await importBundled(folder, paths)
   } finally {
     rmSync(folder, { recursive: true })
   }
+}
+
+/** Loads a checkout's modules as one bundle, because Vitest would take seconds for the hundreds of files behind them. */
+export async function importBundled<Module>(folder: string, paths: readonly string[]): Promise<Module> {
+  // A second import of the same path would return the first bundle.
+  const outfile = join(folder, `${randomUUID()}.mjs`)
+  const contents = paths.map((path) => `export * from './${path}.ts'`).join('\n')
+  const stdin = { contents, resolveDir: folder }
+  await build({ stdin, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
+  return import(pathToFileURL(outfile).href)
 }
 
 export interface Release extends RecordedRows {

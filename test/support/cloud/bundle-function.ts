@@ -34,7 +34,7 @@ function build(source: Source, cache: BundleCache): { readonly code: Uint8Array 
   })
   const outputs = { code: Buffer.concat(outputFiles.map(({ contents }) => contents)) }
   const inputs = Object.keys(metafile.inputs).filter((input) => input !== '<stdin>')
-  // This file has the settings.
+  // This file counts as an input, so that a change to the settings above causes a new build.
   cache.write(outputs, [...inputs, import.meta.filename])
   return outputs
 }

@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { build } from 'esbuild'
 import { expect, inject, it } from 'vitest'
+import { importBundled } from '../../support/earlier-releases.js'
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -13,23 +13,9 @@ declare module 'vitest' {
 
 const folder = inject('releaseFolder')
 
-/** Vitest would take seconds to load the hundreds of files behind an entry point. */
-async function importBundled(entry: string): Promise<object> {
-  const outfile = entry.replace(/ts$/, 'bundled.mjs')
-  await build({
-    entryPoints: [entry],
-    outfile,
-    bundle: true,
-    packages: 'external',
-    format: 'esm',
-    platform: 'node',
-  })
-  return import(outfile)
-}
-
 it("the release's tests get today's code for every public name", async () => {
   for (const entry of ['index', 'cdk/index', 'testing/index']) {
-    const released = Object.entries(await importBundled(join(folder, `lib/${entry}.ts`)))
+    const released = Object.entries(await importBundled<object>(folder, [`lib/${entry}`]))
     const today = await import(join(folder, `../../dist/lib/${entry}.js`))
     expect(released).not.toEqual([])
     for (const [name, value] of released) expect(value, name).toBe(today[name])
