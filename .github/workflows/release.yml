@@ -41,6 +41,7 @@ jobs:
           done
           test -z "$missing"
       - run: bash .ci/run
+      - run: bash .ci/run before-release
       # npm holds the provenance against it, and a clone does not know where it will be hosted.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm run try-package -- --out release

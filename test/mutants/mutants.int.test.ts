@@ -1,16 +1,28 @@
 import { expect, it } from 'vitest'
+import { changedSinceLastRelease } from '../support/earlier-releases.js'
 import { MUTANTS } from './mutants.js'
-import { copyCheckout, mutate } from './mutated-copy.js'
+import { copyCheckout, type Mutant, mutate } from './mutated-copy.js'
 import { startVitest, type TestCase } from './run-tests.js'
 
 // Removing any safeguard makes a test fail. The same test passes in the unchanged copy, so the removal is the cause.
 
+/** The first mutant always counts as changed, so that the runner itself is tested. */
+function changedMutants(): readonly Mutant[] {
+  const changed = changedSinceLastRelease()
+  return MUTANTS.filter(
+    ({ file, killedBy }, place) => place === 0 || changed.has(file) || changed.has(killedBy),
+  )
+}
+
+// A whole run of .ci/run sets this, and leaves the other mutants to its step `before-release`.
+const mutants = process.env['SKIP_REPEATS'] === '1' ? changedMutants() : MUTANTS
+
 const copy = await copyCheckout()
-const runTests = await startVitest(copy, [...new Set(MUTANTS.map(({ file }) => file))])
+const runTests = await startVitest(copy, [...new Set(mutants.map(({ file }) => file))])
 
 const killers: TestCase[] = []
 
-it.for(MUTANTS.map((mutant) => [mutant.without, mutant] as const))(
+it.for(mutants.map((mutant) => [mutant.without, mutant] as const))(
   'a test fails without %s',
   { timeout: 300_000 },
   async ([, mutant]) => {

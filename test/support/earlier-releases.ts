@@ -43,6 +43,17 @@ export function checkOut(version: string, paths: readonly string[]): string {
   return folder
 }
 
+/** The files that are new or different since the newest release, whether or not they are committed. */
+export function changedSinceLastRelease(): ReadonlySet<string> {
+  const listFiles = (...args: string[]): string[] =>
+    execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).split('\n')
+  const commit = recorded(RELEASES.at(-1) ?? '', 'commit.txt').trim()
+  return new Set([
+    ...listFiles('diff', '--name-only', '--no-renames', commit),
+    ...listFiles('ls-files', '--others', '--exclude-standard'),
+  ])
+}
+
 /** Loads a release's writer and consumer code. */
 export function releaseCode(version: string): Promise<typeof Package> {
   return releaseModules(version, ['lib/index'])

@@ -6,14 +6,14 @@ import { importBundled } from '../../support/earlier-releases.js'
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** Where the release is checked out. */
-    readonly releaseFolder: string
+    /** Each release, and where it is checked out. */
+    readonly releases: readonly { readonly version: string; readonly folder: string }[]
   }
 }
 
-const folder = inject('releaseFolder')
+const releases = inject('releases')
 
-it("the release's tests get today's code for every public name", async () => {
+it.for(releases)("the tests of $version get today's code for every public name", async ({ folder }) => {
   for (const entry of ['index', 'cdk/index', 'testing/index']) {
     const released = Object.entries(await importBundled<object>(folder, [`lib/${entry}`]))
     const today = await import(join(folder, `../../dist/lib/${entry}.js`))
@@ -22,7 +22,7 @@ it("the release's tests get today's code for every public name", async () => {
   }
 })
 
-it("the release's examples, and every value and type that it exported, compile against today's types", () => {
+it.for(releases)("the examples and exports of $version compile against today's types", ({ folder }) => {
   const tsc = join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc')
   const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' })
   expect({ status, stdout }).toEqual({ status: 0, stdout: '' })

@@ -16,6 +16,9 @@ import { type Checkout, runsElsewhere } from './runs-elsewhere.js'
 const PUBLIC_TEST =
   /^test\/(event|outbox|other-libraries|consumer|inbox|testing|examples|orders|recipes)\/.+\.test\.ts$/
 
+/** A whole run of .ci/run sets this, and leaves the older releases' tests to its step `before-release`. */
+const isNewestOnly = process.env['SKIP_REPEATS'] === '1'
+
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 
 const today: Checkout = { root: here('../../..'), tests: testFiles(here('../../..')) }
@@ -35,11 +38,14 @@ function projects(
   { version, root, tests: all }: (typeof releases)[number],
   place: number,
 ): TestProjectInlineConfiguration[] {
-  const tests = all.filter((path) => !runsElsewhere(path, root, today, releases.slice(place + 1)))
+  const later = releases.slice(place + 1)
+  const isNewest = later.length === 0
+  if (isNewestOnly && !isNewest) return []
+  const tests = all.filter((path) => !runsElsewhere(path, root, today, later))
   const mocking = tests.filter((path) => needsOwnProcess(join(root, path)))
   const settings = {
     root,
-    provide: { releaseFolder: root },
+    provide: { releases: releases.map((release) => ({ version: release.version, folder: release.root })) },
     // The release's folder has a new path each time, so cached bundles would only pile up.
     env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
     execArgv: main.test?.execArgv,
@@ -52,7 +58,8 @@ function projects(
     testTimeout: 120_000,
     hookTimeout: 120_000,
   }
-  const include = [...tests, here('exports.release.ts')]
+  // That file compiles the programs of all releases, and compares their exports.
+  const include = isNewest ? [...tests, here('exports.release.ts')] : tests
   return [
     { test: { ...settings, name: version, include, exclude: mocking, isolate: false } },
     { test: { ...settings, name: `${version}-isolated`, include: mocking } },
