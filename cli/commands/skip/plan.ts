@@ -14,6 +14,10 @@ export interface Situation {
   readonly force?: boolean
 }
 
+interface MoveBack extends Situation {
+  readonly from: Position
+}
+
 export interface Plan {
   /** Describes the versions that the consumer stops waiting for. */
   readonly skipped: readonly string[]
@@ -72,55 +76,98 @@ function overtaken(from: Position | undefined, waiting: KnownEvent): CliError {
 }
 
 /**
- * The events since the restart were handled as `old`. They will not come again, so the aggregate must continue after
- * the newest of them.
+ * A move back is for an aggregate whose versions start again. The newest event that the consumer has handled shows how
+ * far that restart has got, and each stage has its own check.
  *
  * @throws CliError
  */
-export function planBack({ from, to, known, force }: Situation & { readonly from: Position }): Plan {
+export function planBack(move: MoveBack): Plan {
+  const newest = findNewestHandled(move.known)
+  checkNoStaleEvent(move, newest)
+  if (newest !== undefined && comparePlaces(newest.position, move.from) < 0)
+    checkMoveAfterRestart(move, newest)
+  else if (newest !== undefined && isInNewLife(newest, move.known)) checkMoveAfterCatchUp(move, newest)
+  else checkMoveBeforeRestart(move, newest)
+  return { skipped: [], passed: [] }
+}
+
+/** A held event or a dead letter from before the restart could run instead of the new event with its version. */
+function checkNoStaleEvent({ from, to, known }: MoveBack, newest: KnownEvent | undefined): void {
+  const stale = findPending(known, to).find(
+    (event) => event.state !== 'row' && (comparePlaces(event.position, from) > 0 || !isNewer(event, newest)),
+  )
+  if (stale === undefined) return
+  const advice =
+    stale.state === 'held' ? `Let it run with --to ${versionText(stale.position)}` : 'Redrive or drop it'
+  throw new CliError(
+    `Version ${fact(stale)}, and could take the place of a new event. ${advice}, and then move back`,
+  )
+}
+
+/**
+ * The versions have started again, and are still below the position. The events since the restart were handled as
+ * `old`. They will not come again, so the aggregate must continue after the newest of them.
+ */
+function checkMoveAfterRestart({ to, force: mayLeaveGap }: MoveBack, newest: KnownEvent): void {
+  const next = placesAfter(newest.position)
+  if (next.some((place) => comparePlaces(place, to) === 0)) return
+  if (mayLeaveGap && comparePlaces(to, newest.position) > 0) return
+  throw new CliError(
+    `The newest event that it has handled is version ${versionText(newest.position)}. ` +
+      `Continue after that, with ${next.map((place) => `--to ${versionText(place)}`).join(' or ')}`,
+  )
+}
+
+/**
+ * The versions have started again, and have caught up with the position. So the position is right, unless they are
+ * about to start once more.
+ */
+function checkMoveAfterCatchUp(
+  { to, known, force: expectsAnotherRestart }: MoveBack,
+  newest: KnownEvent,
+): void {
+  const first = livesOf(timed(known)).at(-1)?.[0]?.position ?? to
+  // Only the life's first version could also be the start of yet another life.
+  const mayStartAgain = comparePlaces(to, first) <= 0
+  if (expectsAnotherRestart && mayStartAgain) return
+  const advice = mayStartAgain ? '. If they are about to start once more, add --force' : ''
+  throw new CliError(
+    `The versions have started again, but the new version ${versionText(newest.position)} has already run, so the position is right. ` +
+      `After a move back, the aggregate would wait for it in vain${advice}`,
+  )
+}
+
+/**
+ * No handled event shows a restart yet. So the only sign of one is a pending event at the target that is newer than
+ * every handled event.
+ */
+function checkMoveBeforeRestart(
+  { to, known, force: expectsRestart }: MoveBack,
+  newest: KnownEvent | undefined,
+): void {
+  if (expectsRestart) return
+  const atTarget = findPending(known, to).filter(({ position }) => comparePlaces(position, to) === 0)
+  if (atTarget.some((event) => isNewer(event, newest))) return
+  throw new CliError('Found no sign that the versions have started again. If they are about to, add --force')
+}
+
+function findNewestHandled(known: readonly KnownEvent[]): KnownEvent | undefined {
   // An event without a time is only known from its held copy, which may be left from the earlier life.
-  const newest = known
-    .filter(({ state, occurredAt }) => state === 'handled' && occurredAt !== null)
+  return timed(known)
+    .filter(({ state }) => state === 'handled')
     .sort(compareTimes)
     .at(-1)
-  const isNewer = (event: KnownEvent): boolean =>
-    newest !== undefined && event.occurredAt !== null && compareTimes(event, newest) > 0
-  const open = known.filter(
+}
+
+/** The events at or after the target that can still reach the handler. */
+function findPending(known: readonly KnownEvent[], to: Place): KnownEvent[] {
+  return known.filter(
     ({ state, position }) => state !== 'handled' && state !== 'dropped' && comparePlaces(position, to) >= 0,
   )
-  const stale = open.find(
-    (event) => event.state !== 'row' && (comparePlaces(event.position, from) > 0 || !isNewer(event)),
-  )
-  if (stale !== undefined) {
-    const advice =
-      stale.state === 'held' ? `Let it run with --to ${versionText(stale.position)}` : 'Redrive or drop it'
-    throw new CliError(
-      `Version ${fact(stale)}, and could take the place of a new event. ${advice}, and then move back`,
-    )
-  }
-  const hasRestarted = newest !== undefined && comparePlaces(newest.position, from) < 0
-  if (hasRestarted) {
-    const next = placesAfter(newest.position)
-    const isNext = next.some((place) => comparePlaces(place, to) === 0)
-    if (!isNext && !(force && comparePlaces(to, newest.position) > 0))
-      throw new CliError(
-        `The newest event that it has handled is version ${versionText(newest.position)}. ` +
-          `Continue after that, with ${next.map((place) => `--to ${versionText(place)}`).join(' or ')}`,
-      )
-  } else if (newest !== undefined && isInNewLife(newest, known)) {
-    const first = livesOf(timed(known)).at(-1)?.[0]?.position ?? to
-    // Only the life's first version could also be the start of yet another life.
-    const mayStartAgain = comparePlaces(to, first) <= 0
-    if (!force || !mayStartAgain)
-      throw new CliError(
-        `The versions have started again, but the new version ${versionText(newest.position)} has already run, so the position is right. ` +
-          `After a move back, the aggregate would wait for it in vain${mayStartAgain ? '. If they are about to start once more, add --force' : ''}`,
-      )
-  } else if (!force && !open.some((event) => comparePlaces(event.position, to) === 0 && isNewer(event)))
-    throw new CliError(
-      'Found no sign that the versions have started again. If they are about to, add --force',
-    )
-  return { skipped: [], passed: [] }
+}
+
+function isNewer(event: KnownEvent, newest: KnownEvent | undefined): boolean {
+  return newest !== undefined && event.occurredAt !== null && compareTimes(event, newest) > 0
 }
 
 function isInNewLife(event: KnownEvent, known: readonly KnownEvent[]): boolean {
