@@ -16,6 +16,21 @@ export interface LinkedEvent {
   readonly causationId?: string
 }
 
+interface FoldedGraph<Event extends LinkedEvent> {
+  readonly graph: CauseGraph<Event>
+  /** Maps each folded event to its group. */
+  readonly folds: ReadonlyMap<Event, readonly Event[]>
+}
+
+/** The events that the tree has room for. */
+interface Selection<Event extends LinkedEvent> {
+  /** The level of each event that gets a node, in the order in which they were chosen. A root has level 0. */
+  readonly levels: ReadonlyMap<Event, number>
+  readonly roots: readonly Event[]
+  /** How many of the flow's events have no node and are in no fold that has one. */
+  readonly omitted: number
+}
+
 const MAX_EVENTS = 100
 const MAX_LEVELS = 16
 /** Fewer than `MAX_LEVELS`, so that there is room below the opened event. */
@@ -34,59 +49,126 @@ export function buildFlow<Event extends LinkedEvent, Shown>(
 ): Flow<Shown> {
   const graph = new CauseGraph([...remembered, opened])
   const members = graph.relatedTo(opened)
-  const keys = new Map(members.map((event) => [event, keyOf(show(event))]))
-  const unfolded = new Set(
-    graph.withCauses(opened, ...members.filter((event) => keys.get(event) === undefined)),
-  )
-  const folds = findFolds(members, (event) => (unfolded.has(event) ? undefined : keys.get(event)))
-  /** The event whose node shows this one. */
-  const shownBy = (event: Event): Event => folds.get(event)?.[0] ?? event
-  const childrenOf = (event: Event): readonly Event[] => (folds.has(event) ? [] : graph.childrenOf(event))
-  const chain = graph.withCauses(opened).slice(0, MAX_CAUSES + 1)
+  const folded = foldSimilarEvents(graph, members, opened, (event) => keyOf(show(event)))
+  const selection = chooseEvents(folded, members, opened)
+  return buildTree(folded, selection, show)
+}
+
+function foldSimilarEvents<Event extends LinkedEvent>(
+  graph: CauseGraph<Event>,
+  members: readonly Event[],
+  opened: Event,
+  keyOf: (event: Event) => string | undefined,
+): FoldedGraph<Event> {
+  const keys = new Map(members.map((event) => [event, keyOf(event)]))
+  const failing = members.filter((event) => keys.get(event) === undefined)
+  const neverFolded = new Set(graph.withCauses(opened, ...failing))
+  const folds = findFolds(members, (event) => (neverFolded.has(event) ? undefined : keys.get(event)))
+  return { graph, folds }
+}
+
+function chooseEvents<Event extends LinkedEvent>(
+  folded: FoldedGraph<Event>,
+  members: readonly Event[],
+  opened: Event,
+): Selection<Event> {
+  const { graph, folds } = folded
+  const levels = assignLevels(folded, members, opened)
+  const chosen = [...levels.keys()]
+  const inFolds = graph.withEffects(chosen.flatMap((event) => folds.get(event) ?? []))
+  const omitted = members.length - new Set([...chosen, ...inFolds]).size
+  // In a large flow, the opened event's own tree comes first, so that the user need not search for it.
+  const roots = (omitted > 0 ? chosen : members).filter((event) => levels.get(event) === 0)
+  return { levels, roots, omitted }
+}
+
+/** Fills the tree until it is full: first the opened event and its causes, then their descendants, then other roots. */
+function assignLevels<Event extends LinkedEvent>(
+  folded: FoldedGraph<Event>,
+  members: readonly Event[],
+  opened: Event,
+): Map<Event, number> {
+  const { graph } = folded
+  const wholeChain = graph.withCauses(opened)
+  const chain = wholeChain.slice(0, MAX_CAUSES + 1)
   const levels = new Map(chain.map((event, place) => [event, chain.length - 1 - place]))
-  const addDescendants = (start: Event): void => {
-    const queue = [start]
-    for (const parent of queue)
-      for (const child of childrenOf(parent).map(shownBy)) {
-        const level = (levels.get(parent) ?? 0) + 1
-        if (levels.has(child) || level >= MAX_LEVELS || levels.size >= MAX_EVENTS) continue
-        levels.set(child, level)
-        queue.push(child)
-      }
-  }
-  for (const event of chain) addDescendants(event)
+  for (const event of chain) addDescendants(folded, levels, event)
   // The start of a chain that was cut would look like a separate branch.
-  const start = graph.withCauses(opened).at(-1)
-  for (const event of new Set(members.map(shownBy))) {
+  const start = wholeChain.at(-1)
+  for (const event of new Set(members.map((member) => findRepresentative(folded, member)))) {
     if (event === start || graph.causeOf(event) !== undefined || levels.size >= MAX_EVENTS) continue
     levels.set(event, 0)
-    addDescendants(event)
+    addDescendants(folded, levels, event)
   }
+  return levels
+}
 
-  const buildNode = (event: Event): FlowNode<Shown> => {
-    const children = childrenOf(event)
-    const group = folds.get(event)
-    return {
-      event: show(event),
-      ...(group && {
-        fold: { events: group.map(show), caused: graph.withEffects(group).length - group.length },
-      }),
-      children: children.filter((child) => (levels.get(child) ?? 0) > 0).map(buildNode),
-      omitted: children.filter((child) => !levels.has(shownBy(child))).length,
+/** Adds to `levels` breadth first, so that a cut leaves out the most distant descendants. */
+function addDescendants<Event extends LinkedEvent>(
+  folded: FoldedGraph<Event>,
+  levels: Map<Event, number>,
+  start: Event,
+): void {
+  const queue = [start]
+  for (const parent of queue) {
+    const level = (levels.get(parent) ?? 0) + 1
+    for (const event of listChildren(folded, parent)) {
+      const child = findRepresentative(folded, event)
+      if (levels.has(child) || level >= MAX_LEVELS || levels.size >= MAX_EVENTS) continue
+      levels.set(child, level)
+      queue.push(child)
     }
   }
-  const folded = graph.withEffects([...levels.keys()].flatMap((event) => folds.get(event) ?? []))
-  const omitted = members.length - new Set([...levels.keys(), ...folded]).size
-  // In a large flow, the opened event's own tree comes first, so that the user need not search for it.
-  const roots = (omitted > 0 ? [...levels.keys()] : members)
-    .filter((event) => levels.get(event) === 0)
-    .map((event) => {
+}
+
+function buildTree<Event extends LinkedEvent, Shown>(
+  folded: FoldedGraph<Event>,
+  { levels, roots, omitted }: Selection<Event>,
+  show: (event: Event) => Shown,
+): Flow<Shown> {
+  return {
+    roots: roots.map((event) => {
       const { causationId: eventId } = event
       const cause =
-        eventId === undefined ? null : { eventId, isForgotten: graph.causeOf(event) === undefined }
-      return { ...buildNode(event), cause }
-    })
-  return { roots, omitted }
+        eventId === undefined ? null : { eventId, isForgotten: folded.graph.causeOf(event) === undefined }
+      return { ...buildNode(folded, levels, event, show), cause }
+    }),
+    omitted,
+  }
+}
+
+function buildNode<Event extends LinkedEvent, Shown>(
+  folded: FoldedGraph<Event>,
+  levels: ReadonlyMap<Event, number>,
+  event: Event,
+  show: (event: Event) => Shown,
+): FlowNode<Shown> {
+  const children = listChildren(folded, event)
+  const group = folded.folds.get(event)
+  return {
+    event: show(event),
+    ...(group && {
+      fold: { events: group.map(show), caused: folded.graph.withEffects(group).length - group.length },
+    }),
+    // In a cycle, a root is also a child. Leaving out level 0 ends the recursion there.
+    children: children
+      .filter((child) => (levels.get(child) ?? 0) > 0)
+      .map((child) => buildNode(folded, levels, child, show)),
+    omitted: children.filter((child) => !levels.has(findRepresentative(folded, child))).length,
+  }
+}
+
+/** The event whose node shows this one: the first of its fold, or else the event itself. */
+function findRepresentative<Event extends LinkedEvent>({ folds }: FoldedGraph<Event>, event: Event): Event {
+  return folds.get(event)?.[0] ?? event
+}
+
+/** A folded event has no children in the tree, because its fold includes all that it caused. */
+function listChildren<Event extends LinkedEvent>(
+  { graph, folds }: FoldedGraph<Event>,
+  event: Event,
+): readonly Event[] {
+  return folds.has(event) ? [] : graph.childrenOf(event)
 }
 
 class CauseGraph<Event extends LinkedEvent> {
