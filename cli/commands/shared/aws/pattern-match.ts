@@ -1,5 +1,11 @@
 // Compares an event with a consumer's pattern.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-event-patterns.html
+//
+// A match is `yes`, `no` or `maybe`. `some` and `every` are the "or" and "and" of this three-valued logic: one `yes`
+// decides `some`, and one `no` decides `every`. Otherwise, one `maybe` makes the result `maybe`.
+//
+// A pattern is compiled into alternatives, one for each combination of its `$or` branches. An event matches the pattern
+// if it matches every field of some alternative.
 
 import { groupBy } from '../../../../lib/util/collections.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
@@ -14,23 +20,31 @@ export interface MatchedEvent {
   readonly detail?: unknown
 }
 
-type EventTest = (event: MatchedEvent) => Match
-
 /** The list that a pattern has for one field. */
 interface Condition {
   readonly path: readonly string[]
   readonly entries: unknown
 }
 
-const compiled = new WeakMap<object, EventTest>()
+interface CompiledField {
+  readonly name: string
+  readonly test: Test
+}
 
-/** Whether any of the patterns takes the event, when it is not a replay. A pattern is compiled on its first use. */
-export function matchPatterns(patterns: readonly unknown[], event: MatchedEvent): Match {
-  return some(patterns, (pattern) => {
-    if (!isPlainObject(pattern)) return 'maybe'
-    if (!compiled.has(pattern)) compiled.set(pattern, compile(pattern))
-    return compiled.get(pattern)?.(event) ?? 'maybe'
-  })
+/** The envelope's fields that must all match. */
+type Alternative = readonly CompiledField[]
+
+/** The conditions on the fields inside an object. */
+interface CompiledObject {
+  readonly fields: readonly CompiledField[]
+  readonly asksForAbsence: boolean
+}
+
+/** A pattern's list, of which one entry must match. */
+interface CompiledList {
+  readonly exactValues: ReadonlySet<unknown>
+  readonly operators: readonly Test[]
+  readonly ifAbsent: Match
 }
 
 const ENVELOPE: ReadonlyMap<string, keyof MatchedEvent> = new Map([
@@ -42,55 +56,41 @@ const ENVELOPE: ReadonlyMap<string, keyof MatchedEvent> = new Map([
 /** Only a replay has these fields. */
 const REPLAY_MARKS: readonly string[] = ['replay-name', 'resources']
 
-function compile(pattern: object): EventTest {
-  const alternatives = alternativesOf(pattern, []).map((conditions) =>
-    fieldTests(conditions).map(([name, test]): EventTest => {
-      if (REPLAY_MARKS.includes(name) && test(undefined) === 'yes') return () => 'yes'
-      const field = ENVELOPE.get(name)
-      return (event) => (field === undefined || event[field] === undefined ? 'maybe' : test(event[field]))
-    }),
-  )
-  return (event) => some(alternatives, (tests) => every(tests, (test) => test(event)))
+const compiledPatterns: WeakMap<object, readonly Alternative[]> = new WeakMap()
+
+/** Whether any of the patterns takes the event, when it is not a replay. A pattern is compiled on its first use. */
+export function matchPatterns(patterns: readonly unknown[], event: MatchedEvent): Match {
+  return some(patterns, (pattern) => matchPattern(pattern, event))
 }
 
-/** Multiplies out each `$or`. EventBridge treats the name `a.b` like `b` inside `a`, in patterns and in events. */
-function alternativesOf(pattern: unknown, path: readonly string[]): Condition[][] {
-  if (!isPlainObject(pattern)) return [[{ path, entries: pattern }]]
-  let alternatives: Condition[][] = [[]]
-  for (const [name, inner] of Object.entries(pattern)) {
-    const choices =
-      name === '$or' && Array.isArray(inner)
-        ? inner.flatMap((branch) => alternativesOf(branch, path))
-        : alternativesOf(inner, [...path, ...name.split('.')])
-    alternatives = alternatives.flatMap((earlier) => choices.map((choice) => [...earlier, ...choice]))
-  }
-  return alternatives
+function matchPattern(pattern: unknown, event: MatchedEvent): Match {
+  if (!isPlainObject(pattern)) return 'maybe'
+  const alternatives = compiledPatterns.get(pattern) ?? compilePattern(pattern)
+  compiledPatterns.set(pattern, alternatives)
+  return some(alternatives, (alternative) => matchAlternative(alternative, event))
 }
 
-function fieldTests(conditions: readonly Condition[]): [name: string, test: Test][] {
-  return [...groupBy(conditions, ({ path }) => path[0] ?? '')].map(([name, its]) => {
-    const inner = its.map(({ path, entries }) => ({ path: path.slice(1), entries }))
-    if (inner.every(({ path }) => path.length > 0)) return [name, objectTest(inner)]
-    // Of two lists for one field, EventBridge uses the last. A stack's events need not keep their order.
-    return [name, inner.length === 1 ? listTest(inner[0]?.entries) : UNDECIDED]
-  })
+function matchAlternative(alternative: Alternative, event: MatchedEvent): Match {
+  return every(alternative, (field) => matchEnvelopeField(field, event))
+}
+
+function matchEnvelopeField({ name, test }: CompiledField, event: MatchedEvent): Match {
+  const key = ENVELOPE.get(name)
+  return key === undefined || event[key] === undefined ? 'maybe' : test(event[key])
 }
 
 /** In a list of objects, one element must meet all conditions. */
-function objectTest(conditions: readonly Condition[]): Test {
-  const tests = fieldTests(conditions)
-  const asksForAbsence = conditions.some(({ entries }) => allowsAbsence(entries))
-  const test: Test = (value) => {
-    if (!Array.isArray(value) || value.length === 0)
-      return every(tests, ([name, inner]) => matchField(value, name, inner))
-    const match = some(value, test)
-    // Whether a field must be absent from one element or from all depends on the other fields' names.
-    return asksForAbsence && match !== every(value, test) ? 'maybe' : match
-  }
-  return test
+function matchObject(compiled: CompiledObject, value: unknown): Match {
+  if (!Array.isArray(value) || value.length === 0)
+    return every(compiled.fields, (field) => matchField(field, value))
+  const someElement = some(value, (element) => matchObject(compiled, element))
+  if (!compiled.asksForAbsence) return someElement
+  // Whether a field must be absent from one element or from all depends on the other fields' names.
+  const everyElement = every(value, (element) => matchObject(compiled, element))
+  return someElement === everyElement ? someElement : 'maybe'
 }
 
-function matchField(object: unknown, name: string, test: Test): Match {
+function matchField({ name, test }: CompiledField, object: unknown): Match {
   if (!isPlainObject(object)) return test(undefined)
   const own = Object.hasOwn(object, name) ? object[name] : undefined
   const dotted = Object.keys(object).filter((key) => key[name.length] === '.' && key.startsWith(name))
@@ -100,17 +100,73 @@ function matchField(object: unknown, name: string, test: Test): Match {
 }
 
 /** Only leaves count, so a field that holds an object or an empty list is absent. */
-function listTest(entries: unknown): Test {
-  if (!Array.isArray(entries)) return UNDECIDED
-  const exact = new Set(entries.filter((entry) => !isPlainObject(entry)))
-  const operators = entries.filter(isPlainObject).map(entryTest)
-  const ifAbsent = allowsAbsence(entries) ? 'yes' : 'no'
-  const isLeaf = (value: unknown): boolean => value !== undefined && !isPlainObject(value)
-  return (value) => {
-    const leaves = (Array.isArray(value) ? value.flat(Number.POSITIVE_INFINITY) : [value]).filter(isLeaf)
-    if (leaves.length === 0) return ifAbsent
-    return some(leaves, (leaf) => (exact.has(leaf) ? 'yes' : some(operators, (test) => test(leaf))))
+function matchList(list: CompiledList, value: unknown): Match {
+  const leaves = (Array.isArray(value) ? value.flat(Number.POSITIVE_INFINITY) : [value]).filter(isLeaf)
+  return leaves.length === 0 ? list.ifAbsent : some(leaves, (leaf) => matchLeaf(list, leaf))
+}
+
+function matchLeaf({ exactValues, operators }: CompiledList, leaf: unknown): Match {
+  return exactValues.has(leaf) ? 'yes' : some(operators, (matchOperator) => matchOperator(leaf))
+}
+
+function isLeaf(value: unknown): boolean {
+  return value !== undefined && !isPlainObject(value)
+}
+
+function compilePattern(pattern: object): Alternative[] {
+  return expandAlternatives(pattern, []).map((conditions) =>
+    compileFields(conditions).filter((field) => !acceptsEveryLiveEvent(field)),
+  )
+}
+
+/** The event is not a replay, so a condition that lets a replay's field be absent needs no check. */
+function acceptsEveryLiveEvent({ name, test }: CompiledField): boolean {
+  return REPLAY_MARKS.includes(name) && test(undefined) === 'yes'
+}
+
+/** Multiplies out each `$or`. EventBridge treats the name `a.b` like `b` inside `a`, in patterns and in events. */
+function expandAlternatives(pattern: unknown, path: readonly string[]): Condition[][] {
+  if (!isPlainObject(pattern)) return [[{ path, entries: pattern }]]
+  let alternatives: Condition[][] = [[]]
+  for (const [name, subpattern] of Object.entries(pattern)) {
+    const choices =
+      name === '$or' && Array.isArray(subpattern)
+        ? subpattern.flatMap((branch) => expandAlternatives(branch, path))
+        : expandAlternatives(subpattern, [...path, ...name.split('.')])
+    alternatives = alternatives.flatMap((earlier) => choices.map((choice) => [...earlier, ...choice]))
   }
+  return alternatives
+}
+
+function compileFields(conditions: readonly Condition[]): CompiledField[] {
+  const byField = groupBy(conditions, ({ path }) => path[0] ?? '')
+  return [...byField].map(([name, onField]) => ({ name, test: compileField(onField) }))
+}
+
+/** @param conditions their paths all start with the field's name */
+function compileField(conditions: readonly Condition[]): Test {
+  const relative = conditions.map(({ path, entries }) => ({ path: path.slice(1), entries }))
+  if (relative.every(({ path }) => path.length > 0)) return compileObject(relative)
+  // Of two lists for one field, EventBridge uses the last. A stack's events need not keep their order.
+  return relative.length === 1 ? compileList(relative[0]?.entries) : UNDECIDED
+}
+
+function compileObject(conditions: readonly Condition[]): Test {
+  const compiled: CompiledObject = {
+    fields: compileFields(conditions),
+    asksForAbsence: conditions.some(({ entries }) => allowsAbsence(entries)),
+  }
+  return (value) => matchObject(compiled, value)
+}
+
+function compileList(entries: unknown): Test {
+  if (!Array.isArray(entries)) return UNDECIDED
+  const list: CompiledList = {
+    exactValues: new Set(entries.filter((entry) => !isPlainObject(entry))),
+    operators: entries.filter(isPlainObject).map(entryTest),
+    ifAbsent: allowsAbsence(entries) ? 'yes' : 'no',
+  }
+  return (value) => matchList(list, value)
 }
 
 function allowsAbsence(entries: unknown): boolean {
