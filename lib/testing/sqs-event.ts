@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { QueueBatch } from '../consumer/message/message.js'
+import type { QueueBatch } from '../consumer/message/queue-record.js'
 import { expected } from '../event/check-input.js'
 import { isObject } from '../util/guards.js'
 

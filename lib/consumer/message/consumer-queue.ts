@@ -3,7 +3,7 @@ import { DEFAULT_TIMEOUTS } from '../../aws/function-clients.js'
 import { messageAttributes } from '../../aws/sqs-attributes.js'
 import { isPlainObject, parseJson } from '../../util/json.js'
 import { type DeadLetterAttributes, isOwnAttribute } from './dead-letter.js'
-import { isFifo, type QueueRecord, type ReceivedMessage } from './message.js'
+import { isFifo, type QueueRecord, type ReceivedMessage } from './queue-record.js'
 import type { QueueLimits } from './retry-schedule.js'
 
 export interface QueueUrls {

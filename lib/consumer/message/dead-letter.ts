@@ -1,4 +1,5 @@
-import type { Metadata, Receipt } from './message.js'
+import type { Metadata } from './message.js'
+import type { Receipt } from './queue-record.js'
 
 /**
  * The String attributes of a dead letter that a consumer sends. A message that SQS moved has none of them, or old ones

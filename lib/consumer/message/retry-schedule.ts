@@ -1,6 +1,6 @@
 import { backoff } from '../../util/backoff.js'
 import { isPermanent, isRetryLater } from './handler-errors.js'
-import type { Receipt } from './message.js'
+import type { Receipt } from './queue-record.js'
 
 export interface QueueLimits {
   readonly retentionSeconds: number

@@ -1,7 +1,7 @@
 import type { Clock } from '../../util/clock.js'
 import type { About, ConsumerReport } from '../consumer-report.js'
 import type { Invocation } from '../message/invocation.js'
-import { type ReceivedMessage, receiptOf } from '../message/message.js'
+import { type ReceivedMessage, receiptOf } from '../message/queue-record.js'
 import { describeTry, type RetryState, type Try } from '../message/retry-schedule.js'
 import type { ConsumedEvent } from '../message/subscription.js'
 

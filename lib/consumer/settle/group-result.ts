@@ -1,5 +1,6 @@
 import type { Handled } from '../inbox/transactional-inbox.js'
-import type { Metadata, QueueRecord, ReceivedMessage } from '../message/message.js'
+import type { Metadata } from '../message/message.js'
+import type { QueueRecord, ReceivedMessage } from '../message/queue-record.js'
 import type { Disposition, Failure } from './attempt.js'
 
 export interface MessageResult {

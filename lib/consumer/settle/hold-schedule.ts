@@ -4,7 +4,7 @@
 
 import { usualHoldWait } from '../../limits.js'
 import type { Validity } from '../inbox/held-copies.js'
-import type { Receipt } from '../message/message.js'
+import type { Receipt } from '../message/queue-record.js'
 import {
   isLastReceive,
   MAX_WAIT_SECONDS,

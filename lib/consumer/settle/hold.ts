@@ -4,7 +4,7 @@
 
 import type { HeldCopies, Validity } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
-import type { ReceivedMessage } from '../message/message.js'
+import type { ReceivedMessage } from '../message/queue-record.js'
 import type { ConsumedEvent } from '../message/subscription.js'
 import type { Attempt, Disposition, Services } from './attempt.js'
 import { copyValidity, type HoldSchedule, type HoldState, holdWait } from './hold-schedule.js'

@@ -17,14 +17,14 @@ import type { HeldCopy } from '../inbox/held-copies.js'
 import type { RetryStateStore } from '../inbox/retry-state-store.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import { PermanentError, reasonOf } from '../message/handler-errors.js'
+import type { Metadata } from '../message/message.js'
 import {
   isFifo,
-  type Metadata,
   type QueueRecord,
   type Receipt,
   type ReceivedMessage,
   receiptOf,
-} from '../message/message.js'
+} from '../message/queue-record.js'
 import {
   addFailure,
   describeTry,
