@@ -20,7 +20,7 @@ const files = readdirSync(CLOUD, { recursive: true, encoding: 'utf8' })
   .map((path) => path.replaceAll('\\', '/'))
 
 const imports = files.flatMap((file) =>
-  [...readFileSync(new URL(file, CLOUD), 'utf8').matchAll(/(?:from |import ?\(?)'(\.[^']+)\.js'/g)].map(
+  [...readFileSync(new URL(file, CLOUD), 'utf8').matchAll(/(?:from|import)\s*\(?\s*'(\.[^']+)\.js'/g)].map(
     ([, path]) => ({ file, imported: posix.join(posix.dirname(file), `${path}.ts`) }),
   ),
 )

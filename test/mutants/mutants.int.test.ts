@@ -1,21 +1,28 @@
+import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from 'vitest'
-import { changedSinceLastRelease } from '../support/earlier-releases.js'
+import { changedSinceLastRelease, RELEASES, releaseModules } from '../support/earlier-releases.js'
 import { MUTANTS } from './mutants.js'
 import { copyCheckout, type Mutant, mutate } from './mutated-copy.js'
 import { startVitest, type TestCase } from './run-tests.js'
 
 // Removing any safeguard makes a test fail. The same test passes in the unchanged copy, so the removal is the cause.
 
-/** The first mutant always counts as changed, so that the runner itself is tested. */
-function changedMutants(): readonly Mutant[] {
+/** The mutants that are new, or whose source or test has changed. The first one always runs, to test the runner itself. */
+async function changedMutants(): Promise<readonly Mutant[]> {
   const changed = changedSinceLastRelease()
+  const released = await releaseModules<{ MUTANTS: Mutant[] }>(RELEASES.at(-1) ?? '', [
+    'test/mutants/mutants',
+  ])
+  const isReleased = (mutant: Mutant): boolean =>
+    released.MUTANTS.some((old) => isDeepStrictEqual(old, mutant))
   return MUTANTS.filter(
-    ({ file, killedBy }, place) => place === 0 || changed.has(file) || changed.has(killedBy),
+    (mutant, place) =>
+      place === 0 || !isReleased(mutant) || changed.has(mutant.file) || changed.has(mutant.killedBy),
   )
 }
 
 // A whole run of .ci/run sets this, and leaves the other mutants to its step `before-release`.
-const mutants = process.env['SKIP_REPEATS'] === '1' ? changedMutants() : MUTANTS
+const mutants = process.env['SKIP_REPEATS'] === '1' ? await changedMutants() : MUTANTS
 
 const copy = await copyCheckout()
 const runTests = await startVitest(copy, [...new Set(mutants.map(({ file }) => file))])
