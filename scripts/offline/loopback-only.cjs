@@ -19,6 +19,16 @@ function refuse(host) {
   })
 }
 
+/** A test can give a made-up host its own `lookup`. @param {Function} lookup @returns {Function} */
+function onlyToLoopback(lookup) {
+  return (host, options, done) =>
+    lookup(host, options, (error, found, family) => {
+      const addresses = Array.isArray(found) ? found.map(({ address }) => address) : [found]
+      if (error || addresses.every((address) => LOOPBACK.test(address))) done(error, found, family)
+      else setImmediate(done, refuse(host))
+    })
+}
+
 /** HTTP, TLS and fetch all end up in this method. */
 function guardConnections() {
   const { connect } = net.Socket.prototype
@@ -27,6 +37,11 @@ function guardConnections() {
     const [first, second] = args.flat()
     const host = typeof first === 'object' ? !first.path && first.host : second
     if (!host || typeof host !== 'string' || LOOPBACK.test(host)) return connect.apply(this, args)
+    // An IP address is never looked up.
+    if (typeof first.lookup === 'function' && !net.isIP(host)) {
+      const onConnect = typeof second === 'function' ? [second] : []
+      return connect.call(this, { ...first, lookup: onlyToLoopback(first.lookup) }, ...onConnect)
+    }
     const error = refuse(host)
     // Writes wait while a socket connects, so the caller gets this error and no other.
     this.connecting = true

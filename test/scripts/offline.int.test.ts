@@ -67,6 +67,23 @@ it('loopback-only.cjs refuses and records connections and lookups of outside hos
   ])
 })
 
+it("loopback-only.cjs lets a test's own lookup give a made-up host only a loopback address", async () => {
+  const file = join(await newFolder(), 'refused')
+  // This stand-in for the network only prints what the lookup has found.
+  const script = `
+    const net = require('net')
+    net.Socket.prototype.connect = ({ host, lookup }) =>
+      lookup(host, {}, (error, found) => console.log(error?.code ?? JSON.stringify(found)))
+    require('./scripts/offline/loopback-only.cjs')
+    const connect = (host, found) => new net.Socket().connect({ host, lookup: (_host, _options, done) => done(null, found) })
+    connect('here.test', '127.0.0.1')
+    connect('away.test', '192.0.2.1')
+    connect('both.test', [{ address: '127.0.0.1' }, { address: '192.0.2.1' }])`
+  const { stdout } = await run(process.execPath, ['-e', script], { env: { REFUSED_HOSTS_FILE: file } })
+  expect(stdout).toBe('"127.0.0.1"\nENOTFOUND\nENOTFOUND\n')
+  expect((await readFile(file, 'utf8')).match(/^\S+/gm)).toEqual(['away.test', 'both.test'])
+})
+
 it('loopback-only.cjs is loaded in the processes and the worker threads that a test starts', async () => {
   const loaded = 'Object.keys(require.cache).join()'
   expect((await run(process.execPath, ['-p', loaded])).stdout).toContain('loopback-only.cjs')
