@@ -12,6 +12,7 @@ describe('assertOptions', () => {
     [{ assembly: 5 }, '`assembly` to be the path of a folder'],
     [{ stacks: 'Shop' }, '`stacks` to be a list of stack names'],
     [{ lambdaAuthorizers: 'yes' }, '`lambdaAuthorizers` to be true or false'],
+    [{ outsideApis: {} }, '`outsideApis` to be a function from a Request to a Response'],
     [{ log: true }, '`log` to be a function'],
     [{ assemblies: 'cdk.out' }, '`options` has no member `assemblies`'],
     [null, '`options` to be an object'],

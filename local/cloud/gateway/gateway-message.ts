@@ -62,8 +62,8 @@ export function checkedResponse(response: GatewayResponse): GatewayResponse {
 }
 
 /**
- * Throw this from an interceptor to drop the caller's connection. If you throw it after `next()`, the call has taken
- * effect.
+ * Throw this from an interceptor or from `outsideApis` to drop the caller's connection. If an interceptor throws it after
+ * `next()`, the call has taken effect.
  */
 export class ConnectionReset extends Error {
   /** Identifies this kind of error. */

@@ -11,6 +11,8 @@ export interface RuntimeSettings {
   readonly memoryLimitInMB: string
   readonly logGroupName: string
   readonly logStreamName: string
+  /** If false, calls to other machines really go there. */
+  readonly hasOutsideApis: boolean
   /** The offset of the local cloud's clock from real time, shared with the main thread. */
   readonly clockOffset: SharedArrayBuffer
   /** One shared Int32: the number of this worker's calls that are being held. */
@@ -32,6 +34,7 @@ export interface ModuleFolders {
 /** From the service to the worker. */
 export type ServiceMessage =
   | InvokeMessage
+  | OutsideAnswer
   /** The clock moved forward, so timers may be due. */
   | { readonly kind: 'jumped' }
   /** Asks for an `idle` message once the worker is only waiting. That also answers all earlier probes. */
@@ -48,6 +51,25 @@ export interface InvokeMessage {
   readonly traceId: string
 }
 
+/** The function has connected to another machine. Later messages name that connection by its `id`. */
+export interface OutsideOpening {
+  readonly kind: 'outside-open'
+  readonly id: number
+  readonly host: string
+  readonly port: number
+  readonly isTls: boolean
+}
+
+/** What either end of a connection to another machine can send. */
+type OutsideTraffic =
+  | { readonly kind: 'outside-data'; readonly id: number; readonly bytes: Uint8Array }
+  | { readonly kind: 'outside-end'; readonly id: number }
+
+export type OutsideCall = OutsideOpening | OutsideTraffic
+
+export type OutsideAnswer =
+  OutsideTraffic | { readonly kind: 'outside-refusal'; readonly id: number; readonly reason: string }
+
 /** An error as Lambda reports it. */
 export interface ErrorReport {
   readonly errorType: string
@@ -58,9 +80,12 @@ export interface ErrorReport {
 
 /** From the worker to the service. */
 export type RuntimeMessage =
+  | OutsideCall
   | { readonly kind: 'ready'; readonly takesCallback: boolean }
   | { readonly kind: 'init-error'; readonly error: ErrorReport }
   | { readonly kind: 'log'; readonly text: string; readonly isStderr: boolean }
+  /** The text continues a sentence that begins with the function's name. */
+  | { readonly kind: 'warning'; readonly text: string }
   | { readonly kind: 'idle'; readonly id: number; readonly due?: number }
   | { readonly kind: 'response'; readonly requestId: string; readonly payload: string }
   | { readonly kind: 'error'; readonly requestId: string; readonly error: ErrorReport }

@@ -55,12 +55,16 @@ function refuseAwsHosts(functionName: string): void {
       // Log it too, because `fetch` hides the message and an SDK may retry until the function times out.
       if (!logged.has(host)) process.stderr.write(`${error.message}\n`)
       logged.add(host)
-      // A socket that is connecting queues its writes, so they cannot fail with a different error first.
-      Object.assign(socket, { connecting: true })
-      setImmediate(() => socket.destroy(error))
-      return socket
+      return failToConnect(socket, error)
     },
   })
+}
+
+export function failToConnect(socket: Socket, error: Error): Socket {
+  // A socket that is connecting queues its writes, so they cannot fail with a different error first.
+  Object.assign(socket, { connecting: true })
+  setImmediate(() => socket.destroy(error))
+  return socket
 }
 
 /** The arguments are `(options)` or `(port, host)`. Node's own modules wrap them in an array. */
@@ -92,6 +96,6 @@ function refuseInstalls(functionName: string): void {
   guard(childProcess.ChildProcess.prototype, 'spawn', ([options]) => [Reflect.get(Object(options), 'args')])
 }
 
-function refusal(message: string): Error {
+export function refusal(message: string): Error {
   return Object.assign(new Error(message), { name: 'LocalCloudError' })
 }

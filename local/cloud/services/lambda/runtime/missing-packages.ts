@@ -1,0 +1,59 @@
+import { existsSync, realpathSync } from 'node:fs'
+import Module, { isBuiltin } from 'node:module'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+
+/** The package's name in a specifier. It leaves out the AWS SDK, which Lambda's runtime includes. */
+const PACKAGE_NAME = /^(?!@aws-sdk\/|@smithy\/|\w+:)(@[^/]+\/)?[^./\\#][^/]*/
+
+/** @param parent and `found` are file URLs */
+type OnResolved = (specifier: string, parent: string | undefined, found: string) => void
+
+/**
+ * Warns if the function's own code gets a package from outside its folder. Node also searches the folders above, so it
+ * finds the project's `node_modules`, which is not deployed.
+ */
+export function warnOfMissingPackages(taskRoot: string, warn: (text: string) => void): void {
+  const home = pathToFileURL(join(existsSync(taskRoot) ? realpathSync(taskRoot) : taskRoot, '/')).href
+  const check: OnResolved = (specifier, parent = '', found) => {
+    const [name] = PACKAGE_NAME.exec(specifier) ?? []
+    if (name === undefined || isBuiltin(specifier) || !parent.startsWith(home) || found.startsWith(home))
+      return
+    // This can be a link to a folder elsewhere, which the CDK follows when it uploads the function.
+    if (existsSync(join(taskRoot, 'node_modules', name))) return
+    warn(
+      `loaded the package ${name} from your project, because its bundle lacks it. On AWS, it will not find that package. ` +
+        'Bundle it, list it in `bundling.nodeModules`, or put it into a layer.',
+    )
+  }
+  watchRequire(check)
+  watchImport(check)
+}
+
+function watchRequire(onResolved: OnResolved): void {
+  const resolve = Reflect.get(Module, '_resolveFilename')
+  const hooked = (request: string, parent: Module | undefined, ...rest: unknown[]): string => {
+    const file: string = resolve.call(Module, request, parent, ...rest)
+    onResolved(
+      request,
+      parent?.filename ? pathToFileURL(parent.filename).href : undefined,
+      pathToFileURL(file).href,
+    )
+    return file
+  }
+  Reflect.set(Module, '_resolveFilename', hooked)
+}
+
+/** Works from Node 22.15 on. The older kind of hook would need one more thread for each worker. */
+function watchImport(onResolved: OnResolved): void {
+  const resolve = (
+    specifier: string,
+    context: { readonly parentURL?: string },
+    next: (...args: unknown[]) => { readonly url: string },
+  ): unknown => {
+    const found = next(specifier, context)
+    onResolved(specifier, context.parentURL, found.url)
+    return found
+  }
+  Reflect.get(Module, 'registerHooks')?.({ resolve })
+}
