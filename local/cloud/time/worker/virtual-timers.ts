@@ -19,6 +19,7 @@ const REAL = { setTimeout: timers.setTimeout, clearTimeout: timers.clearTimeout 
 export class VirtualTimers {
   readonly #now: () => number
   readonly #pending = new Map<number, VirtualTimeout>()
+  #stopsAtEveryTimer = 0
 
   constructor(now: () => number) {
     this.#now = now
@@ -26,8 +27,18 @@ export class VirtualTimers {
 
   /** The due time of the earliest timer that the clock must stop at. Undefined if there is none. */
   earliest(): number | undefined {
-    const dues = [...this.#pending.values()].filter((timer) => timer.counts).map(({ due }) => due)
+    const dues = [...this.#pending.values()]
+      .filter((timer) => timer.counts || this.#stopsAtEveryTimer > 0)
+      .map(({ due }) => due)
     return dues.length === 0 ? undefined : Math.min(...dues)
+  }
+
+  /** Makes the clock stop even at the timers on which `unref` was called. Returns a function that ends this. */
+  stopAtEveryTimer(): () => void {
+    this.#stopsAtEveryTimer += 1
+    return () => {
+      this.#stopsAtEveryTimer -= 1
+    }
   }
 
   /** Call this after time was moved. The timers that are due then fire in order. */

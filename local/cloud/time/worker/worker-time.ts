@@ -32,6 +32,10 @@ export class WorkerTime {
     this.#threadPool.install()
   }
 
+  stopAtEveryTimer(): () => void {
+    return this.#timers.stopAtEveryTimer()
+  }
+
   jumped(): void {
     this.#timers.jumped()
   }

@@ -6,6 +6,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
 import { setInterval as realInterval } from 'node:timers'
 import tls from 'node:tls'
+import type { WorkerTime } from '../../../time/worker/worker-time.js'
 import type { OutsideAnswer, OutsideCall } from './runtime-message.js'
 import { failToConnect, refusal } from './stay-local.js'
 
@@ -41,7 +42,10 @@ export function warnOfOutsideCalls(warn: (text: string) => void): void {
 }
 
 /** Sends this worker's connections to other machines to the main thread. Returns the receiver of its answers. */
-export function redirectOutsideCalls(post: (call: OutsideCall) => void): (answer: OutsideAnswer) => void {
+export function redirectOutsideCalls(
+  post: (call: OutsideCall) => void,
+  time: WorkerTime,
+): (answer: OutsideAnswer) => void {
   const sockets = new Map<number, Socket>()
   let lastId = 0
   Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
@@ -57,6 +61,8 @@ export function redirectOutsideCalls(post: (call: OutsideCall) => void): (answer
       const id = lastId
       sockets.set(id, socket)
       socket.once('close', () => sockets.delete(id))
+      // Some clients call `unref` on the timer of their timeout.
+      socket.once('close', time.stopAtEveryTimer())
       return connectByMessages(socket, id, target, post)
     },
   })

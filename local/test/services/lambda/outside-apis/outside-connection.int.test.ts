@@ -29,6 +29,11 @@ const CLIENTS = `
         if (timeout) request.setTimeout(timeout, () => request.destroy(new Error('The socket timed out')))
         request.on('error', reject).end(body)
       }),
+    unrefTimer: ({ url, timeout }) =>
+      new Promise((_resolve, reject) => {
+        const request = require('https').get(url, { lookup }).on('error', reject)
+        setTimeout(() => request.destroy(new Error('Timed out')), timeout).unref()
+      }),
     socket: ({ module, port, bytes }) =>
       new Promise((resolve, reject) => {
         const socket = require(module).connect(port, 'mail.test', () => bytes && socket.write(bytes))
@@ -157,6 +162,13 @@ describe.each(['fetch', 'request'])('a call with %s', (client) => {
     ])
     expect(warnings).toEqual([])
   })
+})
+
+it('a timeout passes on time even if the client has called `unref` on its timer', async () => {
+  const { invoke, clock } = await setUp(() => 'time-out')
+  const result = invoke({ client: 'unrefTimer', url: URL, timeout: 180_000 })
+  await clock.advance('14m')
+  expect(await result).toEqual({ error: 'Timed out', minutes: 3 })
 })
 
 describe('a fake that has not answered', () => {
