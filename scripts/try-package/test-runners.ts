@@ -15,13 +15,13 @@ export const TESTS = [
 ]
 /** Has the tests that need a certain runner. */
 const RUNNERS_PAGE = 'docs/testing.md'
-const ADDED_TO = /Add this test to `([\w.-]+)`:$/
+const ADDED_TO = /Add (?:this test|these lines) to `([\w.-]+)`:$/
 
 /** Builds the app of the tutorial, which the pages about testing build on. */
 export async function synthesiseTutorial(trial: Trial): Promise<string> {
   const { folder, repository } = trial
   await npmInstall(folder, ['esbuild', 'tsx', 'zod'].map(testedVersion))
-  // The page about testing gives the writer a timer.
+  // The page about testing gives the writer a timer, and the app a second consumer.
   for (const page of [TUTORIAL_PAGE, TESTING_PAGE]) await pasteCodeBlocks(trial, page)
   await runCommand(join(repository, 'node_modules/.bin/cdk'), ['synth', '--quiet'], { cwd: folder })
   return 'the app of the tutorial synthesises'
