@@ -1,11 +1,15 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { AwsError } from '../core/errors.js'
 import type { GatewayRequest } from './gateway-message.js'
+import { readBody } from './http-server.js'
 
-/** The largest valid request to any service here is a DynamoDB batch write of 16 MB. Its JSON is larger than that. */
+/** DynamoDB's limit for a request as it is sent. */
+export const MAX_DYNAMODB_BYTES: number = 16 * 1024 * 1024
+
+/** The gateway holds each request in memory, so it has a limit of its own for all services. */
 export const MAX_BODY_BYTES: number = 64 * 1024 * 1024
 
-/** @throws AwsError RequestEntityTooLargeException */
+/** @throws AwsError if the request is too large */
 export async function readRequest(
   incoming: IncomingMessage,
   outgoing: ServerResponse,
@@ -14,26 +18,21 @@ export async function readRequest(
   outgoing.once('close', () => {
     if (!outgoing.writableFinished) aborted.abort()
   })
-  const chunks: Buffer[] = []
-  let bytes = 0
-  for await (const chunk of incoming) {
-    bytes += chunk.length
-    if (bytes > MAX_BODY_BYTES) {
-      throw new AwsError(
+  const { method = 'GET', headers } = incoming
+  const url = new URL(incoming.url ?? '/', 'http://gateway')
+  const body = await readBody(incoming, MAX_BODY_BYTES)
+  if (body === 'too-large') throw requestTooLarge(credentialScope({ headers, url })?.service)
+  return { method, url, headers, body, signal: aborted.signal }
+}
+
+export function requestTooLarge(service: string | undefined): AwsError {
+  return service === 'dynamodb'
+    ? new AwsError('ValidationException', 'The request is larger than 16 MB. Send fewer or smaller items.')
+    : new AwsError(
         'RequestEntityTooLargeException',
         `The request is larger than ${MAX_BODY_BYTES} bytes.`,
         413,
       )
-    }
-    chunks.push(chunk)
-  }
-  return {
-    method: incoming.method ?? 'GET',
-    url: new URL(incoming.url ?? '/', 'http://gateway'),
-    headers: incoming.headers,
-    body: Buffer.concat(chunks),
-    signal: aborted.signal,
-  }
 }
 
 /** Who a request claims to be signed by, and for which service. The gateway does not verify signatures. */
