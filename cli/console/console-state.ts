@@ -150,8 +150,10 @@ export interface LaneState {
     /** Invocations that ended with an error. This counts even if their input names no event. */
     readonly failed: number
   } | null
-  /** The number of messages in the consumer's dead-letter queue. Null if it is unknown, or there is no such queue. */
+  /** The dead letters in the consumer's dead-letter queue and bucket. Null if that is unknown, or it has no such queue. */
   readonly deadLetters: number | null
+  /** The command that redrives them. Null if there are none, or no command can redrive them. */
+  readonly redriveCommand: string | null
   /** How many events failed at their last try, not counting dead letters. */
   readonly failing: number
   /** The errors of the failing events and the dead letters. Only the most frequent ones are listed. */
@@ -177,7 +179,7 @@ export function isInTrouble({ state }: HandlingLine): boolean {
   return state === 'failing' || state === 'gaveUp' || state === 'lostWrite'
 }
 
-/** An item that a handler wrote through `tx`. A put and an update look alike, because a put can be sent as an update. */
+/** An item that a handler wrote. A put and an update look alike, because a put can be sent as an update. */
 export interface WrittenItem {
   /** The table's path in the CDK app. */
   readonly table: string
@@ -204,7 +206,11 @@ export interface FlowEvent extends EventLine {
   readonly writer: string | null
   /** It reached the bus, and no rule or subscriber matched it. */
   readonly isUnmatched: boolean
-  readonly consumers: readonly (HandlingLine & { readonly writes: readonly WrittenItem[] })[]
+  readonly consumers: readonly (HandlingLine & {
+    readonly writes: readonly WrittenItem[]
+    /** The consumer may have written more items for this event. */
+    readonly omitsWrites: boolean
+  })[]
 }
 
 export interface Fold<Event = FlowEvent> {
@@ -263,7 +269,8 @@ export interface ListedEvent extends EventLine {
 }
 
 /** `unknown` means that someone wrote an invalid status into the row. */
-export type EventStatus = 'pending' | 'retrying' | 'scheduled' | 'published' | 'dead' | 'gone' | 'unknown'
+export type EventStatus =
+  'pending' | 'retrying' | 'scheduled' | 'published' | 'archived' | 'dead' | 'gone' | 'unknown'
 
 /** Something that happened to an event. */
 export interface JourneyStep {

@@ -10,7 +10,7 @@ import { buildFlow } from './flow.js'
 import { similarityKey } from './similar-events.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
 import { readLinks } from './watch/event-ids.js'
-import { eventLine, type Journey } from './watch/journeys.js'
+import { eventLine, type Journey, statusWithoutRow } from './watch/journeys.js'
 import type { WatchedOutbox } from './watch/watched-outbox.js'
 
 interface FoundEvent {
@@ -77,8 +77,9 @@ export class EventReader {
   async readLine({ row, watched: { outbox } }: FoundEvent): Promise<EventLine> {
     const item = await readItem(this.#options.clients, outbox, row.key)
     const current = item && selectedRow(row.key, item)
+    const journey = this.#options.watch.journeys.find(row.identity.eventId)
     return current === undefined
-      ? { ...eventLine(row, outbox.name), status: 'gone', dueAt: null }
+      ? { ...eventLine(row, outbox.name), status: statusWithoutRow(journey), dueAt: null }
       : eventLine(current, outbox.name)
   }
 
@@ -104,6 +105,7 @@ function flowEvent(row: SelectedRow, outbox: string, journey: Journey | undefine
     consumers: line.consumers.map((handling) => ({
       ...handling,
       writes: journey?.handlings.get(handling.consumer)?.writes ?? [],
+      omitsWrites: journey?.handlings.get(handling.consumer)?.omitsWrites === true,
     })),
   }
 }

@@ -76,7 +76,7 @@ export class ClockMover {
     })
     if (this.#stopping.signal.aborted && isWaiting(event)) return `${moved} ${event.type} is still waiting.`
     const message = `${moved} ${describeEvent(event, outage.isOn)}`
-    if (event.status !== 'published') throw new ActionRefused(message)
+    if (!isSent(event)) throw new ActionRefused(message)
     return message
   }
 
@@ -117,8 +117,13 @@ function isWaiting({ status }: AwaitedEvent): boolean {
   return status === 'scheduled' || status === 'pending' || status === 'retrying'
 }
 
-function describeEvent({ type, status, errorCode }: AwaitedEvent, isCut: boolean): string {
-  if (status === 'published') return `${type} has been sent.`
+function isSent({ status }: AwaitedEvent): boolean {
+  return status === 'published' || status === 'archived'
+}
+
+function describeEvent(event: AwaitedEvent, isCut: boolean): string {
+  const { type, status, errorCode } = event
+  if (isSent(event)) return `${type} has been sent.`
   if (status === 'gone') return `The row of ${type} is gone: it was cancelled or deleted, or it has expired.`
   if (status === 'dead') return `${type} is a dead letter: ${errorCode ?? 'unknown reason'}.`
   if (status === 'unknown') return `The row of ${type} has an invalid status.`

@@ -10,9 +10,12 @@ interface FlowConsumerProps {
   readonly handling: FlowEvent['consumers'][number]
 }
 
+const WHY_OMITTED =
+  'The console names up to 100 items. It cannot name those of a batch write, of PartiQL, or of an invocation that can run several events.'
+
 /** Shows what a consumer has done with an event. Each key that it wrote opens that item. */
 export function FlowConsumer({ eventId, handling }: FlowConsumerProps): JSX.Element {
-  const { consumer, note, writes } = handling
+  const { consumer, note, writes, omitsWrites } = handling
   const [opened, setOpened] = useState<number>()
   const written = opened === undefined ? undefined : writes[opened]
   const url = `/item?${new URLSearchParams({ eventId, consumer, place: String(opened) })}`
@@ -38,6 +41,7 @@ export function FlowConsumer({ eventId, handling }: FlowConsumerProps): JSX.Elem
             )}
           </span>
         ))}
+        {omitsWrites && <span title={WHY_OMITTED}>Some writes are left out</span>}
       </p>
       {written !== undefined && <Item key={url} url={url} written={written} />}
     </>

@@ -32,7 +32,7 @@ export function StatusLabel({
   return (
     <span>
       <span class={`status ${status}`}>{status}</span>
-      {errorCode !== null && status !== 'published' && ` ${errorCode}`}
+      {errorCode !== null && status !== 'published' && status !== 'archived' && ` ${errorCode}`}
     </span>
   )
 }

@@ -54,7 +54,7 @@ interface LaneProps {
 }
 
 function Lane({ lane, namesBus, open }: LaneProps): JSX.Element {
-  const { name, buses, matched, queue, consumer, deadLetters, failing, errors } = lane
+  const { name, buses, matched, queue, consumer, deadLetters, redriveCommand, failing, errors } = lane
   const trouble = [
     failing > 0 ? `${plural(failing, 'event')} failing` : [],
     deadLetters ? plural(deadLetters, 'dead letter') : [],
@@ -79,6 +79,11 @@ function Lane({ lane, namesBus, open }: LaneProps): JSX.Element {
             <ErrorGroup key={error.text} error={error} open={open} />
           ))}
         </div>
+      )}
+      {redriveCommand !== null && (
+        <p class="note redrive">
+          To redrive: <code title={redriveCommand}>{redriveCommand}</code>
+        </p>
       )}
     </li>
   )

@@ -30,7 +30,11 @@ export function OpenedEventPanel({ eventId, news, run, open, close }: OpenedEven
   // The panel only has its size once the event has arrived.
   const loadedId = event?.line.eventId
   useEffect(() => {
-    if (loadedId !== undefined) heading.current?.closest('section')?.scrollIntoView({ block: 'nearest' })
+    if (loadedId === undefined) return
+    const panel = heading.current?.closest('section')
+    panel?.scrollIntoView({ block: 'nearest' })
+    // In a long flow, the event can still be below the screen.
+    panel?.querySelector('.flow-event[aria-current="true"]')?.scrollIntoView({ block: 'nearest' })
   }, [loadedId])
   // A request is never aborted, because a busy app sends news faster than the answers come.
   // The next one waits for it, and is dropped if newer news comes meanwhile.
@@ -125,7 +129,11 @@ function Opened({
       {detail !== null && <Text title="Detail" text={detail} />}
       <h3>Row</h3>
       {row.length === 0 ? (
-        <p>The row is gone: it expired, or somebody deleted it.</p>
+        <p>
+          {status === 'archived'
+            ? 'The event is archived: the sweeper has moved it from the table to S3.'
+            : 'The row is gone: it expired, or somebody deleted it.'}
+        </p>
       ) : (
         <dl class="row">
           {row.map(([name, value]) => (

@@ -1,14 +1,18 @@
 import type { HandlingLine, WrittenItem } from '../console-state.js'
 
+/** As many as one transaction can write. */
+const MAX_WRITES = 100
+
 /**
  * What one consumer has done with one event. Each method takes something that the console has seen, and the state
  * follows from that alone. If a message disappears without an explanation, the state is `unknown`.
  */
 export class Handling {
-  /** What the handler wrote through `tx`. */
-  writes: readonly WrittenItem[] = []
+  /** The handler may have written items that are not in `writes`. */
+  omitsWrites = false
   /** Increases with each change, so that a slow look at the queues cannot undo a newer fact. */
   version = 0
+  readonly #writes = new Map<string, WrittenItem>()
   #state: HandlingLine['state'] = 'unknown'
   #note: string | null = 'The bus matched it, but the console has not seen it arrive'
   #error: string | null = null
@@ -19,6 +23,11 @@ export class Handling {
 
   get state(): HandlingLine['state'] {
     return this.#state
+  }
+
+  /** What the handler wrote in all its tries, with each item once. */
+  get writes(): readonly WrittenItem[] {
+    return [...this.#writes.values()]
   }
 
   /** The last error, until the event is handled. */
@@ -71,10 +80,18 @@ export class Handling {
     this.#set('gaveUp', this.#error)
   }
 
-  /** The inbox has the event. @param writes undefined if the console did not see the commit */
-  record(writes: readonly WrittenItem[] = this.writes): void {
+  addWrites(writes: readonly WrittenItem[]): void {
+    for (const item of writes) {
+      const key = JSON.stringify([item.tableName, item.key])
+      if (this.#writes.has(key) || this.#writes.size < MAX_WRITES) this.#writes.set(key, item)
+      else this.omitsWrites = true
+    }
+  }
+
+  /** The inbox has the event. @param writes those that committed together with the inbox's record */
+  record(writes: readonly WrittenItem[] = []): void {
     this.succeed()
-    this.writes = writes
+    this.addWrites(writes)
     this.#isRecorded = true
   }
 
@@ -101,7 +118,7 @@ export class Handling {
     else if (isDeadLetter) this.giveUp()
     else if (this.#state === 'gaveUp') {
       this.#error = null
-      this.#set('gaveUp', 'Its dead letter has left the queue: it was dropped, moved or has expired')
+      this.#set('gaveUp', 'Its dead letter was dropped or moved, or it has expired')
     } else if (this.#hasArrived)
       this.#set('unknown', 'Its message has left the queue, and the console did not see it handled')
   }

@@ -103,7 +103,8 @@ export class WatchedRows {
     const journey = journeys.find(rowIdentity(key)?.eventId ?? '')
     if (journey === undefined || journey.isGone) return
     journey.isGone = true
-    journeys.add(journey.eventId, now(), 'Its row is gone from the table')
+    const step = journey.isArchived ? 'Moved from the table to the archive' : 'Its row is gone from the table'
+    journeys.add(journey.eventId, now(), step)
   }
 }
 

@@ -23,6 +23,10 @@ it('waits for a sweeper that runs once an hour', async () => {
   )
 })
 
+it('takes an archived event for sent', async () => {
+  expect(await setUp('archived', DAY).skipUntilSent()).toContain('Reminder has been sent.')
+})
+
 it.each([
   ['dead', 'InvalidRow', '1 d 0 h. Reminder is a dead letter: InvalidRow'],
   ['gone', null, '1 d 0 h. The row of Reminder is gone'],

@@ -1,4 +1,9 @@
 import { DeleteItemCommand, DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
+import {
+  GetFunctionConfigurationCommand,
+  LambdaClient,
+  UpdateFunctionConfigurationCommand,
+} from '@aws-sdk/client-lambda'
 import { Duration } from 'aws-cdk-lib'
 import axe from 'axe-core'
 import type { Locator, Page } from 'playwright-core'
@@ -8,6 +13,8 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { DAY } from '../../../../local/cloud/time/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
+import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { registerRunningCloud } from '../../../commands/running-cloud.js'
 import type { ConsoleState } from '../../../console/console-state.js'
 import { startConsole } from '../../../console/start-console.js'
 import { setUpTwoServices } from './set-up-two-services.js'
@@ -23,10 +30,10 @@ let client: DynamoDBClient
 let outbox: Outbox
 
 beforeAll(async () => {
-  cloud = await startEnforcedCloud({
-    assembly: setUpTwoServices('classic', { interval: Duration.minutes(15) }),
-  })
-  const { url, stop } = await startConsole(cloud, { port: 0, onWarning: expect.unreachable })
+  const assembly = setUpTwoServices('classic', { sweeper: { interval: Duration.minutes(15) }, archive: true })
+  cloud = await startEnforcedCloud({ assembly })
+  await registerRunningCloud(assembly, cloud)
+  const { url, stop } = await startConsole(cloud, { assembly, port: 0, onWarning: expect.unreachable })
   const browser = await startBrowser()
   page = await browser.newPage({ viewport: { width: 1366, height: 800 }, locale: 'en-US', timezoneId: 'UTC' })
   await page.goto(url)
@@ -229,6 +236,90 @@ describe('explaining bugs', () => {
   it("clears the functions' errors", async () => {
     await button('Clear').click()
     await page.locator('.failures').waitFor({ state: 'detached' })
+    expect(cloud.warnings().join()).not.toContain('A listener failed')
+  })
+})
+
+describe('a long flow, and a week later', () => {
+  const opened = (): Locator => page.locator('[aria-current="true"]')
+  const redCard = (): Locator => page.locator('.lane.problem')
+  const mail = (aggregateId: string, result: 'sent' | 'saved' | 'rejected', causationId?: string) =>
+    approved.create({ aggregateId, aggregateVersion: 1, causationId, data: { mail: result } })
+  async function open({ eventId, aggregateId }: OutboxEvent): Promise<void> {
+    await row(`Order/${aggregateId}`).waitFor()
+    await page.getByLabel('Aggregate, event ID or correlation ID').fill(eventId)
+    await button('Search').click()
+    await opened().getByText(`Order/${aggregateId}`).waitFor()
+  }
+  const saved = mail('saved', 'saved')
+
+  it("names the item that an 'outside' consumer saves with `outbox.transact`", async () => {
+    await publish(saved)
+    await open(saved)
+    await expect
+      .poll(() => opened().innerText(), PATIENCE)
+      .toMatch(/Mail handled\s+wrote ORDER#saved \/ MAIL/)
+    await button('ORDER#saved / MAIL').click()
+    await page.locator('.item').getByText('"MAIL"').waitFor()
+  })
+
+  it('scrolls to an opened event that is far down in its flow', async () => {
+    const chain = [mail('step-a', 'sent')]
+    for (const step of 'bcdefghijkl') chain.push(mail(`step-${step}`, 'sent', chain.at(-1)?.eventId))
+    await publish(...chain)
+    await expect.poll(() => row(/Order\/step-.*handled.*handled/).count(), PATIENCE).toBe(chain.length)
+    await open(chain.at(-1) ?? saved)
+    const bottom = async (): Promise<number> => {
+      const { y = Number.NaN, height = 0 } = (await opened().boundingBox()) ?? {}
+      return y + height
+    }
+    await expect.poll(bottom, PATIENCE).toBeLessThan(800)
+    expect((await opened().boundingBox())?.y).toBeGreaterThan(0)
+  })
+
+  it('calls an archived event archived, and a deleted one gone', async () => {
+    await publish(mail('bounced', 'rejected'))
+    await redCard().getByText('2 dead letters').waitFor()
+    await cloud.clock.skip('9d')
+    await row(/Order\/saved.*archived/).waitFor()
+    await row(/Deadline\/far.*gone/).waitFor()
+    await open(saved)
+    await page.locator('.journey').getByText('Moved from the table to the archive').waitFor()
+    expect(await page.locator('.opened-event').innerText()).not.toContain('gone')
+  })
+
+  it('keeps a consumer red while its dead letters are in S3, and shows a command that redrives them', async () => {
+    expect(
+      cloud
+        .calls()
+        .some(
+          ({ operation, input }) =>
+            operation === 'PutObject' && String(input['Key']).startsWith('dead-letters/'),
+        ),
+    ).toBe(true)
+    await expect
+      .poll(() => redCard().allInnerTexts(), PATIENCE)
+      .toEqual([
+        expect.stringMatching(/^Mail\s+2 dead letters.*AddressRejected.*Order\/many-3.*Order\/bounced/s),
+      ])
+    expect(await row('Order/bounced').innerText()).toContain('AddressRejected')
+    const [npx, name, ...words] = (await redCard().locator('code').innerText()).split(' ')
+    expect([npx, name, words[0]]).toEqual(['npx', 'serverless-outbox', 'redrive'])
+
+    const target = words.slice(1).filter((word) => word !== '--all')
+    expect(await runCli(['drop', '--aggregate', 'Order/bounced', '--yes', ...target])).toMatchObject({
+      code: 0,
+    })
+    await redCard().getByText('1 dead letter', { exact: true }).waitFor()
+    await row(/Order\/bounced.*was dropped/).waitFor()
+
+    const lambda = new LambdaClient(cloud.clientConfig)
+    const FunctionName = cloud.physicalId('Shop/MailFunction')
+    const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
+    const Variables = { ...Environment?.Variables, IS_FIXED: 'true' }
+    await lambda.send(new UpdateFunctionConfigurationCommand({ FunctionName, Environment: { Variables } }))
+    expect(await runCli([...words, '--yes'])).toMatchObject({ code: 0 })
+    await redCard().waitFor({ state: 'detached' })
     expect(cloud.warnings().join()).not.toContain('A listener failed')
   })
 })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Code, FunctionUrlAuthType, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { type SweeperProps, TransactionalOutbox } from 'serverless-outbox/cdk'
+import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { handlerBundle } from '../../../../scripts/handler-bundle.js'
 import { credit, history, mail, names, progress, reminders } from './two-services.js'
 
@@ -16,7 +16,10 @@ const { code } = await handlerBundle(
 await writeFile(join(folder, 'index.mjs'), code)
 
 /** Synthesises the app of two-services.ts, with one bus for both outboxes. Returns the assembly's folder. */
-export function setUpTwoServices(bus: 'classic' | 'custom', sweeper?: SweeperProps): string {
+export function setUpTwoServices(
+  bus: 'classic' | 'custom',
+  { sweeper, archive }: Pick<TransactionalOutboxProps, 'sweeper' | 'archive'> = {},
+): string {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const addFunction = (name: string): LambdaFunction =>
@@ -30,6 +33,7 @@ export function setUpTwoServices(bus: 'classic' | 'custom', sweeper?: SweeperPro
   const orders = new TransactionalOutbox(stack, 'Orders', {
     source: 'orders',
     sweeper,
+    archive,
     ...(bus === 'custom' && { customEventBus: true }),
   })
   const customers = new TransactionalOutbox(stack, 'Customers', {
@@ -47,8 +51,11 @@ export function setUpTwoServices(bus: 'classic' | 'custom', sweeper?: SweeperPro
     from.addConsumer(definition, { handler, inbox: { table: own.table } })
     own.grantReadWrite(handler)
   }
-  for (const definition of [mail, names, reminders])
-    orders.addConsumer(definition, { handler: addFunction(definition.name) })
+  for (const definition of [mail, names, reminders]) {
+    const handler = addFunction(definition.name)
+    orders.addConsumer(definition, { handler })
+    if (definition === mail) orders.grantReadWrite(handler)
+  }
   addFunction('Api').addFunctionUrl({ authType: FunctionUrlAuthType.NONE })
   return app.synth().directory
 }

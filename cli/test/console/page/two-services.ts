@@ -3,7 +3,7 @@ import { z } from 'zod'
 
 // The functions of an app with two outboxes and six consumers. An order's `mail` says how its mail ends.
 
-const schema = z.object({ mail: z.enum(['sent', 'fails', 'rejected']) })
+const schema = z.object({ mail: z.enum(['sent', 'saved', 'fails', 'rejected']) })
 const order = { version: 1, aggregateType: 'Order', source: 'orders', schema }
 export const created = defineEvent('OrderCreated', order)
 export const overdue = defineEvent('PaymentOverdue', { ...order, aggregateType: 'Deadline' })
@@ -67,7 +67,11 @@ const handlers: Record<string, () => unknown> = {
     }),
   Mail: () =>
     createConsumer(mail, {
-      OrderApproved: ({ data }) => {
+      OrderApproved: async ({ aggregateId, data }) => {
+        if (data.mail === 'saved')
+          await Outbox.fromEnvironment().transact((tx) =>
+            tx.put({ Item: key(`ORDER#${aggregateId}`, 'MAIL') }),
+          )
         if (process.env['IS_FIXED'] === 'true') return
         if (data.mail === 'fails') throw new Error('The mail server answered <b>503</b>')
         if (data.mail === 'rejected') throw new PermanentError('AddressRejected')

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { LocalCloud, RecordedCall } from '../../../../local/cloud/index.js'
 import type { AwsClients } from '../../../commands/shared/aws/clients.js'
 import { EventIds } from '../../../console/watch/event-ids.js'
@@ -35,7 +35,12 @@ function setUp(changes: Partial<Lane> = {}) {
     },
   )
   for (const id of queues.queued) lane.onMatched(journeys.of(id).eventId, 'rule')
-  const invocation = { functionName: 'Mailer', requestId: 'request', at: new Date(0) }
+  const invocation = {
+    functionName: 'Mailer',
+    requestId: 'request',
+    environmentId: 'thread',
+    at: new Date(0),
+  }
   const call = (operation: string, input: object, more: object = {}) =>
     lane.onCall({
       service: 'sqs',
@@ -85,6 +90,19 @@ function setUp(changes: Partial<Lane> = {}) {
     commit: (id: string, errorCode?: string) => {
       const Put = { TableName: 'table', Item: { id: { S: `INBOX#Mail#${id}` }, obHandledAt: { S: 'now' } } }
       call('TransactWriteItems', { TransactItems: [{ Put }] }, { service: 'dynamodb', errorCode })
+    },
+    write: (operation: string, input: object, more: object = {}) =>
+      call(operation, input, {
+        service: 'dynamodb',
+        caller: { kind: 'function', sourceArn: 'Mailer', environmentId: 'thread' },
+        ...more,
+      }),
+    writes: (id: string) => {
+      const { writes = [], omitsWrites } = journeys.of(id).handlings.get('Mail') ?? {}
+      return [
+        ...writes.map(({ key, isDeleted }) => `${isDeleted ? '-' : '+'}${key}`),
+        ...(omitsWrites ? ['…'] : []),
+      ]
     },
     move: (queued: string[], dead: string[]) => {
       Object.assign(queues, { queued, dead })
@@ -230,4 +248,76 @@ it('follows a function that has no queue', () => {
   invoke(bodyOf('b'))
   end({ errorType: 'TypeError' })
   expect(states()).toEqual(['handled', 'failing'])
+})
+
+describe('writes outside the transaction of the inbox', () => {
+  const item = (id: string) => ({ TableName: 'table', Item: { id: { S: id } } })
+  const key = (id: string) => ({ TableName: 'table', Key: { id: { S: id } } })
+
+  it("names each item of every try once, without the outbox's and the inbox's own", () => {
+    const { begin, end, write, writes, states } = setUp()
+    begin('a')
+    write('PutItem', item('INBOX#Mail#outside#a'))
+    write('PutItem', item('DRAFT'))
+    write('UpdateItem', key('TRIES'))
+    end({ errorType: 'TypeError' })
+    begin('a')
+    const TransactItems = [
+      { Put: item('OUTBOX-REQUEST#1') },
+      { Put: item('PAYMENT') },
+      { ConditionCheck: key('ONLY-READ') },
+      { Delete: key('DRAFT') },
+      { Put: item('OUTBOX#Order#1') },
+    ]
+    write('TransactWriteItems', { TransactItems })
+    write('UpdateItem', key('INBOX#Mail#outside#a'))
+    expect([states()[0], writes('a')]).toEqual(['handled', ['-DRAFT', '+TRIES', '+PAYMENT']])
+  })
+
+  it('ignores reads, failed writes, and the writes of another invocation', () => {
+    const { begin, end, write, writes } = setUp()
+    begin('a')
+    write('GetItem', key('READ'))
+    write('ExecuteStatement', { Statement: 'SELECT * FROM "table"' })
+    write('PutItem', item('REFUSED'), { errorCode: 'ConditionalCheckFailedException' })
+    write('PutItem', item('OTHER'), {
+      caller: { kind: 'function', sourceArn: 'Mailer', environmentId: 'other' },
+    })
+    end()
+    write('PutItem', item('LATE'))
+    expect(writes('a')).toEqual([])
+  })
+
+  it('says that writes are left out if the invocation has several events', () => {
+    const { begin, write, writes } = setUp()
+    begin('a', 'b')
+    write('PutItem', item('INBOX#Mail#outside#a'))
+    expect(writes('a')).toEqual([])
+    write('PutItem', item('PAYMENT'))
+    expect([writes('a'), writes('b')]).toEqual([['…'], ['…']])
+  })
+
+  it('says so too if the invocation can run held events', () => {
+    const { begin, write, writes } = setUp({ consumer: { ...consumer, hasHold: true } })
+    begin('a')
+    write('PutItem', item('PAYMENT'))
+    expect(writes('a')).toEqual(['…'])
+  })
+
+  it.each([
+    ['BatchWriteItem', { RequestItems: { table: [{ PutRequest: item('PAYMENT') }] } }],
+    ['ExecuteStatement', { Statement: `DELETE FROM "table" WHERE id = 'PAYMENT'` }],
+  ])('says so too after %s', (operation, input) => {
+    const { begin, write, writes } = setUp()
+    begin('a')
+    write(operation, input)
+    expect(writes('a')).toEqual(['…'])
+  })
+
+  it('names 100 items, and says that the others are left out', () => {
+    const { begin, write, writes } = setUp()
+    begin('a')
+    for (let n = 0; n < 1_000; n += 1) write('PutItem', item(`MEMBER#${n}`))
+    expect(writes('a').slice(99)).toEqual(['+MEMBER#99', '…'])
+  })
 })
