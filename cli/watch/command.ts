@@ -12,6 +12,9 @@ export interface Command {
   readonly env: Readonly<Record<string, string | undefined>>
 }
 
+/** `TZ` as the user set it. `outbox local` changes the variable for the functions, but a build must not notice that. */
+export const USER_TIME_ZONE: string | undefined = process.env['TZ']
+
 /** Progress lines, and stack frames that are not in the user's code. */
 const NOISE = /^\s+(at |\.\.\.).*(node_modules|node:|probe\.cjs|<anonymous>\))|^Bundling asset |^Node\.js v/
 /** Longer lines are dropped. Node prints the source line that threw, and in the minified CDK that is a whole file. */
@@ -26,7 +29,7 @@ export async function run({ command, args, cwd, env }: Command, signal: AbortSig
   const hasGroup = process.platform !== 'win32'
   const child = spawn(command, args ?? [], {
     cwd,
-    env: { ...process.env, ...env },
+    env: { ...process.env, TZ: USER_TIME_ZONE, ...env },
     shell: args === undefined,
     detached: hasGroup,
     stdio: ['ignore', 'pipe', 'pipe'],

@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { get } from 'node:http'
 import { resolve } from 'node:path'
 import { createInterface } from 'node:readline'
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { isRunning } from '../../../local/test/support/processes.js'
 import { Project } from '../../../test/support/source-project.js'
@@ -130,6 +131,63 @@ it('outbox local --watch follows an editing session', { timeout: 120_000 }, asyn
   expect(await closed).toEqual([0, null])
   await expect.poll(() => isRunning(synth), PATIENCE).toBe(false)
   expect(readdirSync(project.path('cdk.out'))).toEqual([])
+})
+
+it("outbox local --watch synthesises in the user's time zone, and follows a function's TZ", async () => {
+  const stack = { type: 'aws:cloudformation:stack', properties: { templateFile: 'shop.json' } }
+  const calendar = (Variables: object) => ({
+    Type: 'AWS::Lambda::Function',
+    Properties: {
+      Runtime: 'nodejs24.x',
+      Handler: 'index.handler',
+      Role: 'arn:aws:iam::000000000000:role/any',
+      Code: { ZipFile: "exports.handler = async () => new Date('2027-01-31').getDate()" },
+      Environment: { Variables },
+    },
+  })
+  const template = (variables: object): string =>
+    JSON.stringify({ Resources: { Plain: calendar({}), Other: calendar(variables) } })
+  const project = new Project({
+    'cdk.json': JSON.stringify({ app: 'echo "$TZ" >> .zones && cp -r made "$CDK_OUTDIR"' }),
+    'made/manifest.json': JSON.stringify({ artifacts: { Shop: stack } }),
+    'made/shop.json': template({}),
+  })
+  symlinkSync(resolve('node_modules'), project.path('node_modules'))
+  const args = ['--import', 'tsx', resolve('bin/outbox.ts'), 'local', '--watch', '--json', '--no-console']
+  const child = spawn(process.execPath, args, {
+    cwd: project.root,
+    env: { ...process.env, TZ: 'America/New_York' },
+  })
+  const closed = once(child, 'close')
+  onTestFinished(async () => {
+    child.kill()
+    await closed
+  })
+  const lines: string[] = []
+  for (const stream of [child.stdout, child.stderr])
+    createInterface(stream).on('line', (line) => lines.push(line))
+  const linesWith = (text: string): string[] => lines.filter((line) => line.includes(text))
+  const { endpoint, region, credentials, functions } = JSON.parse(
+    await vi.waitUntil(() => linesWith('"endpoint"')[0], PATIENCE),
+  )
+  const lambda = new LambdaClient({ endpoint, region, credentials })
+  const day = async (): Promise<number> =>
+    Number(
+      (await lambda.send(new InvokeCommand({ FunctionName: functions.Plain }))).Payload?.transformToString(),
+    )
+  const dayAfter = async (variables: object): Promise<number> => {
+    const before = linesWith('"deployed"').length
+    project.save('made/shop.json', template(variables))
+    await vi.waitUntil(() => linesWith('"deployed"').length > before, PATIENCE)
+    return day()
+  }
+
+  expect(await day()).toBe(31)
+  expect(await dayAfter({ TZ: 'America/New_York' })).toBe(30)
+  expect(await dayAfter({ TZ: 'America/New_York', OTHER: 'change' })).toBe(30)
+  expect(await dayAfter({})).toBe(31)
+  expect(linesWith('TZ is set on Shop/Other')).toHaveLength(1)
+  expect(readFileSync(project.path('.zones'), 'utf8')).toMatch(/^(America\/New_York\n){4,}$/)
 })
 
 /** Stays connected like the page. Returns a function that gives the number of events, and what each consumer has handled. */

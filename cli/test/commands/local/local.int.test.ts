@@ -2,6 +2,7 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { CloudWatchClient, PutMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { enginesOf, isRunning } from '../../../../local/test/support/processes.js'
 import { QUEUES, TABLE } from '../../../../local/test/support/templates.js'
@@ -21,7 +22,7 @@ interface Started {
 function startCli(...args: readonly string[]): Started {
   const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '' },
+    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '', TZ: 'America/New_York' },
   })
   const lines: string[] = []
   let rest = ''
@@ -188,6 +189,37 @@ describe('outbox local', () => {
     running.child.kill('SIGTERM')
     expect(await running.exitCode).toBe(0)
     expect(running.lines).toHaveLength(3)
+  })
+
+  it("keeps the machine's time zone, and warns once, if functions set their own", async () => {
+    const TZ = 'America/New_York'
+    const calendar = (Variables: object) => ({
+      Type: 'AWS::Lambda::Function',
+      Properties: {
+        Runtime: 'nodejs24.x',
+        Handler: 'index.handler',
+        Role: 'arn:aws:iam::000000000000:role/any',
+        Code: { ZipFile: "exports.handler = async () => new Date('2027-01-31').getDate()" },
+        Environment: { Variables },
+      },
+    })
+    const Resources = {
+      Plain: calendar({}),
+      Utc: calendar({ TZ: 'Etc/UTC' }),
+      First: calendar({ TZ }),
+      Second: calendar({ TZ }),
+    }
+    const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources } } } })
+    onTestFinished(assembly.remove)
+    const running = startCli('local', '--json', '--no-console', '--assembly', assembly.directory)
+    const { endpoint, region, credentials, functions } = JSON.parse(await running.line('"endpoint"'))
+    const { Payload } = await new LambdaClient({ endpoint, region, credentials }).send(
+      new InvokeCommand({ FunctionName: functions.Plain }),
+    )
+    expect(Number(Payload?.transformToString())).toBe(30)
+    expect(running.lines.filter((line) => line.includes('TZ is set'))).toEqual([
+      expect.stringMatching(/^TZ is set on Shop\/First, Shop\/Second, but .*America\/New_York/),
+    ])
   })
 
   it('fails if a fault names a caller that does not exist', async () => {
