@@ -33,7 +33,7 @@ import { SEED } from '../../local/test/support/seed.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { bundleQuietly } from '../support/output.js'
-import { type Failure, FakeProvider } from './fake-provider.js'
+import { type Failure, FakeProvider, PROVIDER_URL } from './fake-provider.js'
 import { GUIDE_SERVICE, type Service } from './guide-stack.js'
 
 type Item = Record<string, unknown>
@@ -51,17 +51,17 @@ export async function setUpBadWeekend(
   define: (app: App, providerUrl: string) => void,
   service: Service = GUIDE_SERVICE,
 ): Promise<BadWeekend> {
-  const provider = await FakeProvider.start(() => cloud.clock.now())
-  afterAll(() => provider.stop())
+  const provider = new FakeProvider(() => cloud.clock.now())
   const app = new App({
     context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
   })
-  bundleQuietly(() => define(app, provider.url))
+  bundleQuietly(() => define(app, PROVIDER_URL))
   const authoriser = await loadIamSimulator()
   const cloud: LocalCloud = await LocalCloud.start({
     assembly: app.synth().directory,
     authoriser,
     seed: SEED,
+    outsideApis: (request) => provider.answer(request),
   })
   await avoidFullHour(cloud)
   cloud.intercept(async ({ operation }, next) => {

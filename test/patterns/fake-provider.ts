@@ -6,10 +6,8 @@
 //   DELETE /charges/<id>          undoes one, and is safe to repeat
 
 import { randomUUID } from 'node:crypto'
-import { once } from 'node:events'
-import { createServer, type IncomingMessage, type Server } from 'node:http'
-import type { AddressInfo } from 'node:net'
-import { text } from 'node:stream/consumers'
+
+export const PROVIDER_URL = 'https://api.provider.test'
 
 const KEY_LIFETIME = 24 * 3_600_000
 
@@ -25,40 +23,30 @@ interface FailureOptions {
   readonly only?: string
   /** @default 503 */
   readonly status?: number
-  /** The request has its effect, although the caller gets an error. */
+  /** The request has its effect, but the connection drops before the response. */
   readonly takesEffect?: boolean
 }
 
 type Effect = Readonly<Record<string, unknown>>
-type Answer = readonly [status: number, body?: unknown]
 
 export class FakeProvider {
   readonly #now: () => number
-  readonly #effects = new Map<string, { kind: string; effect: Effect }>()
+  readonly #effects = new Map<string, { kind: string; at: number; effect: Effect }>()
   readonly #keys = new Map<string, { at: number; body: string; effect: Effect }>()
   readonly #failures = new Set<Failure & FailureOptions>()
-  readonly #server: Server = createServer(async (request, response) => {
-    const [status, body = {}] = this.#answer(request, await text(request))
-    response.writeHead(status, { connection: 'close' }).end(JSON.stringify(body))
-  })
 
-  private constructor(now: () => number) {
+  constructor(now: () => number) {
     this.#now = now
-  }
-
-  static async start(now: () => number): Promise<FakeProvider> {
-    const provider = new FakeProvider(now)
-    await once(provider.#server.listen(0, '127.0.0.1').unref(), 'listening')
-    return provider
-  }
-
-  get url(): string {
-    return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`
   }
 
   /** What has taken effect and was not undone, oldest first. */
   effects(kind: string): Effect[] {
     return [...this.#effects.values()].filter((one) => one.kind === kind).map(({ effect }) => effect)
+  }
+
+  /** When an effect happened, on the cloud's clock. */
+  timeOf({ id }: Effect): Date {
+    return new Date(this.#effects.get(String(id))?.at ?? Number.NaN)
   }
 
   fail(kind: string, options: FailureOptions = {}): Failure {
@@ -67,35 +55,37 @@ export class FakeProvider {
     return failure
   }
 
-  stop(): void {
-    this.#server.close()
-  }
-
-  #answer({ method, url = '', headers }: IncomingMessage, body: string): Answer {
-    const { pathname, searchParams } = new URL(url, 'http://127.0.0.1')
+  /** Pass this to the local cloud as `outsideApis`. */
+  async answer(request: Request): Promise<Response> {
+    const { method, url, headers } = request
+    const body = await request.text()
+    const { pathname, search, searchParams } = new URL(url)
     const [, kind = '', id = ''] = pathname.split('/')
-    const serve = (): Answer => {
-      if (method === 'POST')
-        return this.#create(kind, String(headers['idempotency-key'] ?? randomUUID()), body)
-      if (method === 'DELETE') return [200, { deleted: this.#effects.delete(id) }]
-      return [200, this.effects(kind).filter(({ reference }) => reference === searchParams.get('reference'))]
+    const serve = (): Response => {
+      if (method === 'POST') return this.#create(kind, headers.get('Idempotency-Key') ?? randomUUID(), body)
+      if (method === 'DELETE') return Response.json({ deleted: this.#effects.delete(id) })
+      return Response.json(
+        this.effects(kind).filter(({ reference }) => reference === searchParams.get('reference')),
+      )
     }
     const failure = [...this.#failures].find(
-      ({ name, only = '' }) => name === kind && `${method} ${url} ${body}`.includes(only),
+      ({ name, only = '' }) => name === kind && `${method} ${pathname}${search} ${body}`.includes(only),
     )
     if (failure === undefined) return serve()
     failure.hits++
-    if (failure.takesEffect) serve()
-    return [failure.status ?? 503]
+    if (!failure.takesEffect) return Response.json({}, { status: failure.status ?? 503 })
+    serve()
+    return Response.error()
   }
 
-  #create(kind: string, key: string, body: string): Answer {
+  #create(kind: string, key: string, body: string): Response {
+    const at = this.#now()
     const first = this.#keys.get(key)
-    if (first !== undefined && this.#now() < first.at + KEY_LIFETIME)
-      return first.body === body ? [200, first.effect] : [409]
+    if (first !== undefined && at < first.at + KEY_LIFETIME)
+      return first.body === body ? Response.json(first.effect) : Response.json({}, { status: 409 })
     const effect = { ...JSON.parse(body), id: randomUUID() }
-    this.#effects.set(effect.id, { kind, effect })
-    this.#keys.set(key, { at: this.#now(), body, effect })
-    return [200, effect]
+    this.#effects.set(effect.id, { kind, at, effect })
+    this.#keys.set(key, { at, body, effect })
+    return Response.json(effect)
   }
 }

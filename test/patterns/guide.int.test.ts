@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { orderPacked } from '../../examples/recipes/compensation/definitions.js'
 import { orderCancelled, orderPaid, orderPlaced, reminderDue } from '../docs/guide-shop-events.js'
 import { sampleWith } from '../docs/stack-samples.js'
-import type { Failure } from './fake-provider.js'
+import { type Failure, PROVIDER_URL } from './fake-provider.js'
 import { COOKBOOK, setUpGuide } from './set-up-guide.js'
 
 const weekend = await setUpGuide()
@@ -59,7 +59,9 @@ describe('the compensation recipe', () => {
     await pack('slow')
     refusal.end()
     await cloud.clock.skip('2m')
-    await fetch(`${provider.url}/bookings`, { method: 'POST', body: '{"reference":"slow"}' })
+    await provider.answer(
+      new Request(`${PROVIDER_URL}/bookings`, { method: 'POST', body: '{"reference":"slow"}' }),
+    )
     await cloud.clock.skip('15m')
     expect(await resultOf('slow')).toEqual(CANCELLED)
   })
