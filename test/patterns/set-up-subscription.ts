@@ -5,7 +5,7 @@
 
 import type { ConsumerHandlers } from 'serverless-outbox'
 import { type RecordedEvent, recordConsumer, recordOutbox } from 'serverless-outbox/testing'
-import { onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished, vi } from 'vitest'
 import { renewalSettled } from '../../examples/recipes/payment/definitions.js'
 import { renewals } from '../../examples/recipes/subscription/definitions.js'
 
@@ -78,6 +78,8 @@ export function setUpSubscription(start: string, card: (attempt: number) => Outc
       for (let [next] = waiting(); next && timeOf(next) <= Date.parse(end); [next] = waiting()) {
         await deliver(next)
         await afterEach?.()
+        // This also ends the test if a bug makes the events multiply.
+        expect(waiting().length, 'events that wait').toBeLessThanOrEqual(1)
       }
       vi.setSystemTime(Math.max(Date.now(), Date.parse(end)))
     },
