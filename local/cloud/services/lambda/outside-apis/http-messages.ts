@@ -2,6 +2,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { buffer } from 'node:stream/consumers'
+import { inspect } from 'node:util'
 import { ConnectionReset } from '../../../gateway/gateway-message.js'
 
 /** These describe one connection. `fetch` refuses some of them. */
@@ -37,7 +38,9 @@ export async function readRequest(
 export async function writeResponse(response: Response, outgoing: ServerResponse): Promise<void> {
   // Mock libraries and test runners can have their own class `Response`.
   if (typeof response?.arrayBuffer !== 'function')
-    throw new TypeError("Expected it to return a `Response` or 'time-out'.")
+    throw new TypeError(
+      `Expected it to return a \`Response\` or 'time-out', got ${inspect(response, { depth: -1 })}.`,
+    )
   if (response.type === 'error') throw new ConnectionReset()
   const body = Buffer.from(await response.arrayBuffer())
   for (const [name, value] of response.headers)

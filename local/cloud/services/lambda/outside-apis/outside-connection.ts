@@ -1,4 +1,3 @@
-import { once } from 'node:events'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import { Duplex } from 'node:stream'
 import { ConnectionReset } from '../../../gateway/gateway-message.js'
@@ -30,7 +29,8 @@ export class OutsideConnection extends Duplex {
   readonly #opening: OutsideOpening
   readonly #options: OutsideConnectionOptions
   readonly #closed = new AbortController()
-  #isWaitingForFake = false
+  /** Set while the clock waits for the fake. */
+  #endWait: (() => void) | undefined
 
   constructor(opening: OutsideOpening, options: OutsideConnectionOptions) {
     super()
@@ -46,14 +46,14 @@ export class OutsideConnection extends Duplex {
     if (SMTP_PORTS.includes(opening.port)) refuse()
   }
 
-  /** Closes the connection because the function no longer waits for an answer. */
-  hangUp(): void {
-    if (this.#isWaitingForFake && !this.destroyed)
+  /** The function has hung up, or its invocation has ended. So the clock no longer waits for the fake. */
+  stopWaiting(): void {
+    if (this.#endWait !== undefined)
       this.#options.onWarning(
         `stopped waiting for ${this.#opening.host} before \`outsideApis\` had answered. ` +
           "Real time counts while your fake works. To test a timeout, make it return 'time-out'.",
       )
-    this.destroy()
+    this.#releaseClock()
   }
 
   override _read(): void {}
@@ -71,26 +71,23 @@ export class OutsideConnection extends Duplex {
   override _destroy(_error: Error | null, done: () => void): void {
     this.#options.post({ kind: 'outside-end', id: this.#opening.id })
     this.#closed.abort()
+    this.#releaseClock()
     done()
   }
 
-  /** The clock waits until the fake has answered, or until the connection is closed. */
   async #answer(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
     const { host, port, isTls } = this.#opening
     const { outsideApis, activity, onFakeError } = this.#options
     const { signal } = this.#closed
-    const askFake = async (request: Request): Promise<void> => {
-      const answer = await outsideApis(request)
-      if (answer !== 'time-out') await writeResponse(answer, outgoing)
-    }
     try {
       const origin = `${isTls ? 'https' : 'http'}://${incoming.headers.host ?? `${host}:${port}`}`
       const request = await readRequest(incoming, origin, signal)
       signal.throwIfAborted()
-      this.#isWaitingForFake = true
-      await activity.run(`\`outsideApis\`, which has neither answered ${host} nor returned 'time-out'`, () =>
-        Promise.race([askFake(request), once(signal, 'abort')]),
+      this.#endWait ??= activity.begin(
+        `\`outsideApis\`, which has neither answered ${host} nor returned 'time-out'`,
       )
+      const answer = await outsideApis(request)
+      if (answer !== 'time-out') await writeResponse(answer, outgoing)
     } catch (error) {
       if (!signal.aborted && !(error instanceof ConnectionReset))
         onFakeError(
@@ -98,8 +95,13 @@ export class OutsideConnection extends Duplex {
         )
       this.destroy()
     } finally {
-      this.#isWaitingForFake = false
+      this.#releaseClock()
     }
+  }
+
+  #releaseClock(): void {
+    this.#endWait?.()
+    this.#endWait = undefined
   }
 
   #refuse(): void {

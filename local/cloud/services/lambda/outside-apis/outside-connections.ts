@@ -20,12 +20,16 @@ export class OutsideConnections {
         connection.once('close', () => this.#open.delete(call.id)),
       )
     } else if (call.kind === 'outside-data') this.#open.get(call.id)?.push(call.bytes)
-    else this.#open.get(call.id)?.hangUp()
+    else {
+      const connection = this.#open.get(call.id)
+      connection?.stopWaiting()
+      connection?.destroy()
+    }
   }
 
-  /** Closes all connections, because the invocation has run out of time. */
-  hangUp(): void {
-    for (const connection of this.#open.values()) connection.hangUp()
+  /** Call this when an invocation ends. A consumer that runs out of time returns, and leaves its connection open. */
+  stopWaiting(): void {
+    for (const connection of this.#open.values()) connection.stopWaiting()
   }
 
   /** Closes all connections without a warning, because a slow fake is not why the worker has ended. */

@@ -34,6 +34,7 @@ const CLIENTS = `
         const request = require('https').get(url, { lookup }).on('error', reject)
         setTimeout(() => request.destroy(new Error('Timed out')), timeout).unref()
       }),
+    race: ({ url, timeout }) => Promise.race([fetch(url), new Promise((resolve) => setTimeout(resolve, timeout, 'gave up'))]),
     socket: ({ module, port, bytes }) =>
       new Promise((resolve, reject) => {
         const socket = require(module).connect(port, 'mail.test', () => bytes && socket.write(bytes))
@@ -182,6 +183,17 @@ describe('a fake that has not answered', () => {
     expect(processWarnings()).toEqual([expect.stringContaining("'time-out'")])
   })
 
+  it('gets the same warning if the function returns without hanging up, and the clock moves on', async () => {
+    const { fake, nextRequest } = slowFake()
+    const { invoke, clock, processWarnings } = await setUp(fake)
+    const result = invoke({ client: 'race', url: URL, timeout: 180_000 })
+    await nextRequest()
+    clock.jump('4m')
+    expect(await result).toBe('gave up')
+    expect(processWarnings()).toEqual([expect.stringContaining("'time-out'")])
+    await clock.advance('1m')
+  })
+
   it('gets no warning if the function is killed, and no longer holds up the clock', async () => {
     const { fake, nextRequest } = slowFake()
     const { invoke, lambda, clock, processWarnings } = await setUp(fake)
@@ -196,7 +208,7 @@ describe('a fake that has not answered', () => {
 
 it.each([
   [() => Promise.reject(new Error('no such route', { cause: 'typo' })), 'Error: no such route (typo)'],
-  [() => undefined as never, "Expected it to return a `Response` or 'time-out'"],
+  [() => 'timeout' as never, "Expected it to return a `Response` or 'time-out', got 'timeout'"],
 ])('a broken fake drops the connection, and one warning shows its error (%#)', async (fake, message) => {
   const { invoke, warnings, processWarnings } = await setUp(fake)
   expect(await invoke({ client: 'fetch', url: URL, tries: 2 })).toMatchObject({ error: 'fetch failed' })
