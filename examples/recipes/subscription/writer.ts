@@ -9,7 +9,7 @@ export async function subscribe(outbox: Outbox, { id, customerId, cents }: Subsc
       const plan = await tx.get<Plan>({ TableName, Key: keyOf(id) })
       if (plan?.hasEnded) throw new Error('This subscription has ended: use a new ID')
       if (plan?.customerId === customerId && plan.cents === cents) return // a repeated request
-      if (plan) throw new Error('This subscription has another customer or price: use a new ID')
+      if (plan) throw new Error('This subscription is running with another customer or price')
 
       const Key = keyOf(id, 'SUBSCRIPTION') // the item in which the charger counts
       if (!(await tx.get({ TableName, Key }))) tx.put({ TableName, Item: { paidMonths: 0, ...Key } })
