@@ -77,7 +77,7 @@ describe('after three hours of failures', () => {
     await setStatus('paid', 'blocked', 'free')
     await cloud.clock.skip('20m')
     await checkOut('late', 'plate')
-    const log = cloud.logLines('Shop/Crm').filter((line) => line.includes('The provider answered'))
+    const log = cloud.logLines('Shop/Crm').filter((line) => line.includes('fetch failed'))
     const tried = ['OrderPlaced', 'OrderPaid'].filter((type) => log.join().includes(type))
     duringFailure = { tried, otherOrder: statusesInCrm('free') }
     await weekend.endAfter('160m', ...failures)

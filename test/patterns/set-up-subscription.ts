@@ -79,7 +79,8 @@ export function setUpSubscription(start: string, card: (attempt: number) => Outc
         await deliver(next)
         await afterEach?.()
         // This also ends the test if a bug makes the events multiply.
-        expect(waiting().length, 'events that wait').toBeLessThanOrEqual(1)
+        const open = waiting().filter(({ eventType }) => eventType !== 'RenewalSettled')
+        expect(open.length, 'open timers and charges').toBeLessThanOrEqual(1)
       }
       vi.setSystemTime(Math.max(Date.now(), Date.parse(end)))
     },

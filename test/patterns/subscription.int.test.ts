@@ -92,9 +92,9 @@ it.each([
 })
 
 it('a card that stays declined is tried three times', () => {
-  expect(publishedFor('RenewalSettled', 'declined').map(({ outcome }) => outcome)).toEqual([
-    ...Array(4).fill('paid'),
-    ...Array(3).fill('declined'),
+  expect(publishedFor('RenewalSettled', 'declined')).toEqual([
+    ...Array(4).fill({ outcome: 'paid' }),
+    ...Array(3).fill({ outcome: 'declined' }),
   ])
 })
 
