@@ -96,10 +96,13 @@ async function listFolders(client: S3Client, Bucket: string): Promise<string[]> 
 }
 
 async function isArchive(client: S3Client, Bucket: string, folder: string): Promise<boolean> {
-  const { Contents = [] } = await client.send(
-    new ListObjectsV2Command({ Bucket, Prefix: `${folder}date=`, MaxKeys: 1 }),
+  const pages = paginate('NextContinuationToken', (ContinuationToken?: string) =>
+    client.send(
+      new ListObjectsV2Command({ Bucket, Prefix: `${folder}date=`, MaxKeys: 1, ContinuationToken }),
+    ),
   )
-  return Contents.length > 0
+  for await (const { Contents = [] } of pages) if (Contents.length > 0) return true
+  return false
 }
 
 /** A folder is not reached if it has this source's events of the aggregate, or a damaged line with the aggregate's ID. */

@@ -1,4 +1,5 @@
 import { ListSchedulesCommand, type ScheduleSummary } from '@aws-sdk/client-scheduler'
+import { paginate } from '../../../../lib/aws/paginate.js'
 import { PART } from '../../../../lib/deployed-names.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
@@ -26,11 +27,15 @@ export async function findSweepSchedule(
     ...contents.physicalIds(TYPE),
   ])
   for (const name of names) {
-    const { Schedules = [] } = await clients.scheduler.send(new ListSchedulesCommand({ NamePrefix: name }))
-    const found = Schedules.find(
-      ({ Name, Target }) => Name === name && Target?.Arn?.split(':')[6] === sweeperFunctionName,
+    const pages = paginate('NextToken', (NextToken?: string) =>
+      clients.scheduler.send(new ListSchedulesCommand({ NamePrefix: name, NextToken })),
     )
-    if (found !== undefined) return found
+    for await (const { Schedules = [] } of pages) {
+      const found = Schedules.find(
+        ({ Name, Target }) => Name === name && Target?.Arn?.split(':')[6] === sweeperFunctionName,
+      )
+      if (found !== undefined) return found
+    }
   }
   return undefined
 }
