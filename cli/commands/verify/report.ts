@@ -18,7 +18,7 @@ export function verifyReport(findings: Reported): Report {
   const { missing, errors } = verification
   return {
     json: verification,
-    lines: [...findingLines(findings, resendLines(verification)), conclusion(verification)],
+    lines: [...findingLines(findings, resendLines(verification)), ...conclusion(verification)],
     hints: section(
       'If you have dealt with an event by hand, drop it before you resend. For example:',
       missed.flatMap(dropLines),
@@ -188,12 +188,22 @@ function formerLines({ name, withFormerEffects }: ConsumerResult): string[] {
   return withFormerEffects === 0 ? [] : [`${name}, ${plural(withFormerEffects, 'event')}`]
 }
 
-function conclusion({ missing, complete, errors }: Verification): string {
-  if (missing > 0) return `${plural(missing, 'event')} ${missing === 1 ? 'is' : 'are'} missing.`
-  if (errors.length > 0) return 'The check failed, so events may be missing.'
-  return complete
-    ? 'Every published event is accounted for.'
-    : 'Found no missing event, but could not account for everything.'
+function conclusion(verification: Verification): string[] {
+  const { missing, complete, errors, consumers } = verification
+  if (missing > 0) return [`${plural(missing, 'event')} ${missing === 1 ? 'is' : 'are'} missing.`]
+  if (errors.length > 0) return ['The check failed, so events may be missing.']
+  const doubt = complete ? [] : ['Found no missing event, but could not account for everything.']
+  const hasCheckedAny = consumers.some(({ counts }) => Object.values(counts).some((count) => count > 0))
+  if (!hasCheckedAny) return [...doubt, printable(`There was nothing to check: ${whyNothing(verification)}`)]
+  return complete ? ['Every published event is accounted for.'] : doubt
+}
+
+function whyNothing({ events, consumers }: Verification): string {
+  const otherStack = "To check another service's events, pass the publisher's stack as --stack."
+  if (consumers.length === 0) return `found no consumer of this outbox. ${otherStack}`
+  if (events === 0)
+    return "the table has no published event in this range. Use --since to look further back, up to the outbox's `retention`."
+  return `no event in this range is for ${listFirst(consumers.map(({ name }) => name))}. Use --since to look further back. ${otherStack}`
 }
 
 const RECORDS_ONLY: string =
