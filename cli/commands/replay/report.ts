@@ -1,6 +1,6 @@
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import type { Clock } from '../../../lib/util/clock.js'
-import type { LeftOut, ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
+import { type LeftOut, type ReplayPlan, type ReplayRecord, totalOf } from '../../replay/replay-plan.js'
 import { REDRIVE_FILTER, RESEND_FILTER } from '../../replay/replay-records.js'
 import { filterText } from '../filter-options.js'
 import type { Printer, Report } from '../operation.js'
@@ -31,8 +31,8 @@ export function replayPrinter(
   clock: Clock,
 ): Printer<PlannedReplay, Replayed> {
   return {
-    intro: ({ plan, found, consumer, warnings }) => [
-      ...planLines(plan, outbox, found, clock.now(), warnings),
+    intro: ({ plan, found, consumer, warnings, publisherWarning }) => [
+      ...planLines(plan, outbox, found, clock.now(), warnings.concat(publisherWarning ?? [])),
       ...(plan.from === 'rows' && plan.waiting === undefined && hasArchive(outbox) ? [ARCHIVE_NOTE] : []),
       ...(consumer?.isFifo === true && !isCustomBusArn(plan.eventBusArn)
         ? [plan.subscribed ? FIFO_NOTE : `${FIFO_NOTE} ${FIFO_DROPS}`]
@@ -47,7 +47,7 @@ export function replayPrinter(
   }
 }
 
-function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): Report {
+function dryRunReport({ plan, source, tallied, unreadObjects, publisherWarning }: PlannedReplay): Report {
   if (source === undefined)
     return {
       json: { dryRun: true, from: plan.from, events: null, unreadObjects },
@@ -77,27 +77,30 @@ function dryRunReport({ plan, source, tallied, unreadObjects }: PlannedReplay): 
     lines: [...lines, ...leftOutLines(leftOut)],
     hints: leftOut ? [] : unmatchedTypeHints(plan.filters.eventTypes, Object.keys(byType)),
     warnings: [
-      ...(isNothing ? [nothingFound(plan, tallied)] : []),
       ...(hasUncertainEvents(leftOut) ? [UNCERTAIN_WARNING] : []),
       'Nothing was sent.',
-    ],
+      ...(isNothing ? [nothingFound(plan, tallied)] : []),
+      ...(events === 0 ? nothingWanted(plan, leftOut) : []),
+    ].concat(publisherWarning ?? []),
     isFailed: (isNothing && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
   }
 }
 
 function resultReport(
   { record, types }: Replayed,
-  { before, unreadObjects }: PlannedReplay,
+  { before, unreadObjects, publisherWarning }: PlannedReplay,
   options: ReplayOptions,
 ): Report {
   const { state, plan, progress, reason } = record
   const warnings = reason === undefined ? [] : [reason]
   const { sent, failed, denied = 0, leftOut } = progress
-  const isNothing =
-    state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0 && leftOut === undefined
+  const hasTriedNone = state === 'done' && plan.from !== 'event-bridge' && sent + failed + denied === 0
+  const isNothing = hasTriedNone && leftOut === undefined
   if (hasUncertainEvents(leftOut)) warnings.push(UNCERTAIN_WARNING)
   if (plan.subscribed && sent > 0) warnings.push(MAY_IGNORE)
   if (isNothing) warnings.push(nothingFound(plan, progress))
+  if (hasTriedNone) warnings.push(...nothingWanted(plan, leftOut))
+  if (publisherWarning !== undefined) warnings.push(publisherWarning)
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')
   if (!isOver) warnings.push(resumeHint(record.id, options))
@@ -208,6 +211,14 @@ export function nothingFound(
   return printable(
     `Nothing was found: ${PLACE[from]} ${from === 'both' || from === 'rows' ? 'have' : 'has'} no delivered event ${filterText(filters)}.${undelivered}${hints.join('')}`,
   )
+}
+
+/** The message for a replay that sent nothing, if the only reason is that the consumer subscribes to none of its events. */
+function nothingWanted({ consumer }: ReplayPlan, leftOut: LeftOut | undefined): string[] {
+  const unwanted = leftOut?.unwanted ?? 0
+  return consumer === undefined || unwanted === 0 || unwanted < totalOf(leftOut)
+    ? []
+    : [`Nothing was found: ${consumer.name} subscribes to none of the selected events.`]
 }
 
 /** This line goes to stderr, so it has the outbox's flags even with `--json`. */

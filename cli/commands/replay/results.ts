@@ -14,6 +14,8 @@ export interface PlannedReplay {
   readonly found: SourceSummary
   /** What the plan warns of, beyond what follows from its flags. */
   readonly warnings: readonly string[]
+  /** Set if the consumer takes none of the outbox's sources. The plan shows it, and the report ends with it. */
+  readonly publisherWarning?: string
   /** The archive objects that are left out because of their names. */
   readonly unreadObjects: number
   /** The record of the run being resumed. */

@@ -1,0 +1,35 @@
+// Notices a replay on the consumer's own stack, although the consumer's events come from another service.
+
+import { isSameQueue } from '../shared/deployment/consumer-queue.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { type FoundConsumers, findSubscribedRoutes } from '../shared/deployment/routes.js'
+
+interface Receiver {
+  readonly name: string
+  /** Empty if the consumer was found through the bus. */
+  readonly stack: string
+  readonly queueUrl: string
+}
+
+/**
+ * Returns a warning if the consumer is not one of this outbox's. It never throws, and gives no warning in doubt, because
+ * a role that may replay need not be able to read the bus.
+ */
+export async function checkPublisher(
+  deployment: Deployment,
+  { name, stack, queueUrl }: Receiver,
+  now: number,
+): Promise<string | undefined> {
+  const mayInclude = ({ routes, unread }: FoundConsumers): boolean =>
+    unread.length > 0 || routes.some(({ queueArn }) => isSameQueue(queueArn, queueUrl))
+  try {
+    // The bus shows most consumers, which saves the search of their stacks.
+    if (stack === '' || mayInclude(await findSubscribedRoutes(deployment))) return undefined
+    const search = await findConsumers(deployment, { consumerStack: stack }, { stateAt: now })
+    if (mayInclude(search) || search.unsearched.some((place) => place.stack === stack)) return undefined
+  } catch {
+    return undefined
+  }
+  return `${name} takes none of this outbox's sources. If its events come from another service, pass the publisher's stack as --stack`
+}
