@@ -19,11 +19,18 @@ export async function runChange<Plan, Result>(
   try {
     const plan = await operation.select(feedback)
     const { nothing, hints } = await explanation(operation, plan, flags)
-    printNotes([nothing, ...hints, ...(printer.intro?.(plan) ?? [])], terminal)
+    // If nothing was selected, the explanation comes last, so that a row of zeros does not look like work done.
+    const [opening, closing] = nothing === undefined ? [hints, []] : [[], [nothing, ...hints]]
+    const finish = (report: Report): ExitCode => {
+      const code = print(report, flags, terminal)
+      printNotes(closing, terminal)
+      return code
+    }
+    printNotes([...opening, ...(printer.intro?.(plan) ?? [])], terminal)
     if (flags.dryRun === true) {
       const rehearsed =
         operation.rehearse === undefined ? plan : await runStep(operation.rehearse, plan, flags, terminal)
-      return print(printer.dryRun(rehearsed), flags, terminal)
+      return finish(printer.dryRun(rehearsed))
     }
 
     const preview = printer.preview(plan)
@@ -37,7 +44,7 @@ export async function runChange<Plan, Result>(
     }
 
     const result = await runStep(operation.apply, plan, flags, terminal)
-    return print(printer.result(result, plan), flags, terminal)
+    return finish(printer.result(result, plan))
   } finally {
     operation.close?.()
   }
@@ -87,8 +94,8 @@ function print(report: Report, flags: Flags, terminal: Terminal): ExitCode {
   return isFailed ? EXIT_CODE.failed : EXIT_CODE.done
 }
 
-function printNotes(lines: readonly (string | undefined)[], terminal: Terminal): void {
-  for (const line of lines) if (line !== undefined) terminal.error(printable(line))
+function printNotes(lines: readonly string[], terminal: Terminal): void {
+  for (const line of lines) terminal.error(printable(line))
 }
 
 /** Until something is changed, Ctrl-C simply ends the process. */

@@ -27,7 +27,7 @@ export interface Operation<Plan, Result> extends Query<Plan> {
 }
 
 export interface Explanation {
-  /** Takes the place of an empty list. */
+  /** Takes the place of an empty list, and follows the report of a change that selected nothing. */
   readonly nothing?: string
   readonly hints: readonly string[]
 }

@@ -52,6 +52,9 @@ interface EventsRead {
   readonly isStopped: boolean
 }
 
+const NONE_ARCHIVED: string =
+  "No archived events in this range. An event moves to the archive only after the outbox's `retention`."
+
 /** Hands over each selected event as it is read, because an archive need not fit into memory. */
 export function readEvents(
   clients: AwsClients,
@@ -81,9 +84,10 @@ export function readEvents(
       return { types, others, isStopped: isInterrupted() }
     }),
     explain: ({ types, others, isStopped }) => {
-      if (types.size > 0 || !isFiltered(options))
-        return { hints: isStopped ? [] : unmatchedTypeHints(filters.eventTypes, types) }
-      // This is a hint too, because stdout must have only events.
+      if (isStopped) return { hints: [] }
+      if (types.size > 0) return { hints: unmatchedTypeHints(filters.eventTypes, types) }
+      // These are hints too, because stdout must have only events.
+      if (!isFiltered(options)) return { hints: [NONE_ARCHIVED] }
       const none = `${noMatchLine('archived', options)} The objects that were read have ${plural(others, 'other event')}.`
       return { hints: [none, ...filterHints(options)] }
     },

@@ -13,7 +13,7 @@ export const RECOVER_PRINTER: Printer<RecoverPlan, Recovered> = {
     lines: ['Dry run: nothing was changed'],
   }),
   preview: ({ name }) => ({ question: `Send their events to ${name}` }),
-  result: (recovered, { name }) => {
+  result: (recovered, { name, records }) => {
     const { sent, deleted, kept, failures, complete } = recovered
     return {
       json: { consumer: name, ...recovered },
@@ -21,6 +21,10 @@ export const RECOVER_PRINTER: Printer<RecoverPlan, Recovered> = {
         ...failures.map(({ eventId, reason }) => printable(`failed  ${eventId ?? '-'}  ${reason}`)),
         `${plural(sent, 'event')} sent, ${plural(deleted, 'record')} deleted, ${kept} kept`,
       ],
+      hints:
+        complete && records + deleted === 0
+          ? [`Nothing was found: the undelivered queue of ${name} is empty.`]
+          : [],
       warnings: complete
         ? []
         : [

@@ -390,7 +390,7 @@ describe('outbox redrive', () => {
     expect(await runCli(['redrive', '--all', local])).toEqual({
       code: 0,
       out: '0 redriven, 0 skipped, 0 failed, 0 missing\n0 notices deleted from the dead-letter queue\n',
-      error: '',
+      error: 'No dead events.\n',
     })
   })
 })

@@ -43,7 +43,9 @@ export async function explainDead(
   if (!isNamed && isFiltered(filters))
     return explainRows(clients, outbox, { ...filters, status: 'dead' }, { rows, more: false })
   if (rows.length > 0 && missing.length === 0) return { hints: [] }
-  return { hints: await likelyCause(clients, outbox, rows.length === 0 ? filterHints(filters) : []) }
+  const hints = await likelyCause(clients, outbox, rows.length === 0 ? filterHints(filters) : [])
+  // The report names each ID that is missing.
+  return isNamed ? { hints } : { nothing: noMatchLine('dead', filters), hints }
 }
 
 /** Why an event was not found: a typo if there is one, or else that it may be a consumer's dead letter. */
