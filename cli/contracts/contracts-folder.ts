@@ -2,6 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { decodeText, EncodingError } from '../../lib/util/decode-text.js'
 import { isPlainObject, parseJson } from '../../lib/util/json.js'
+import { describeAggregateChange, warnOfAggregateChange } from './aggregate-type.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
 import {
@@ -43,6 +44,8 @@ export interface Plan {
   readonly files: readonly PlannedFile[]
   /** The schema files that cannot be compared because of their encoding. */
   readonly encodingErrors: readonly EncodingError[]
+  /** The events whose published contract has another `aggregateType`. `change` reads `from "A" to "B"`. */
+  readonly aggregateChanges: readonly { readonly event: Judgement; readonly change: string }[]
 }
 
 /** Compares contracts with a folder, which need not exist. @throws ContractsError when the folder cannot be read */
@@ -50,23 +53,47 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
   const events: Judgement[] = []
   const files: PlannedFile[] = []
   const encodingErrors: EncodingError[] = []
+  const aggregateChanges: Plan['aggregateChanges'][number][] = []
   const names = new Set(await list(folder))
   for (const contract of contracts) {
     const file = contractFiles(contract.names.file, contract.version)
     const text = schemaText(contract.schema)
     const published = await read(folder, file.schema)
     if (published instanceof EncodingError) encodingErrors.push(published)
-    const event = judge(contract, text, published)
-    events.push(
-      event.state === 'new' ? { ...event, warnings: rejectedVersion(contract, contracts, names) } : event,
-    )
+    const judged = judge(contract, text, published)
+    const warnings = [
+      ...(judged.state === 'new' ? rejectedVersion(contract, contracts, names) : judged.warnings),
+      ...warnOfAggregateChange(await readEarlierSchema(folder, contract, names), contract),
+    ]
+    const event = { ...judged, warnings }
+    events.push(event)
+    const change = describeAggregateChange(parseSchema(published), contract)
+    if (change !== undefined) aggregateChanges.push({ event, change })
     files.push(planned(file.schema, text, published))
     const types = await typeDeclarations(contract.schema, contract.names.type)
     files.push(planned(file.types, types, await read(folder, file.types)))
     names.add(file.schema)
   }
   files.push(planned('index.ts', indexFile(names), await read(folder, 'index.ts')))
-  return { folder, events, files, encodingErrors }
+  return { folder, events, files, encodingErrors, aggregateChanges }
+}
+
+/** The published schema of the newest version before this contract's, if there is one. */
+async function readEarlierSchema(
+  folder: string,
+  { names, version }: Contract,
+  files: Iterable<string>,
+): Promise<unknown> {
+  const earlier = [...files].flatMap((file) => {
+    const [, name, number] = SCHEMA_FILE.exec(file) ?? []
+    return name === names.file && Number(number) < version ? Number(number) : []
+  })
+  if (earlier.length === 0) return undefined
+  return parseSchema(await read(folder, contractFiles(names.file, Math.max(...earlier)).schema))
+}
+
+function parseSchema(published: Published): unknown {
+  return typeof published === 'string' ? parseJson(published) : published
 }
 
 function planned(name: string, text: string, published: Published): PlannedFile {
@@ -117,7 +144,7 @@ function judge(contract: Contract, text: string, published: Published): Judgemen
     const state = published === undefined ? 'new' : 'unchanged'
     return { type, version, state, compatible: true, changes: [], warnings: [] }
   }
-  const before = typeof published === 'string' ? parseJson(published) : published
+  const before = parseSchema(published)
   const changes = changesOf(before, contract.schema)
   const isCompatible = changes.every((change) => change.compatible)
   // An incompatible change needs a new version anyway.

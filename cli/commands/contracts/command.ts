@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command, Option } from 'commander'
+import { UNDO_AGGREGATE_TYPE } from '../../contracts/aggregate-type.js'
 import type { Judgement, Plan } from '../../contracts/contracts-folder.js'
 import { CliError } from '../errors.js'
 import { tidy } from '../input-text.js'
@@ -68,17 +69,30 @@ function failureOf(plan: Plan, module: string, { out, check, force }: ContractsO
   const [undecodable] = plan.encodingErrors
   if (undecodable !== undefined && force !== true) return undecodable.message
   const broken = plan.events.filter(({ compatible }) => !compatible)
-  const names = broken.map(({ type, version }) => `${type} v${version}`).join(', ')
-  const raise = 'Raise its `version` and give it an `upcast`'
+  const names = broken.map(eventName).join(', ')
+  const fix = adviseFix(broken, plan)
   if (broken.length > 0 && check === true)
-    return `Incompatible with the published contracts: ${names}. ${raise}.`
+    return `Incompatible with the published contracts: ${names}. ${fix}.`
   if (broken.length > 0 && force !== true)
-    return `Nothing was written, because the changes would break existing consumers: ${names}. ${raise}, or overwrite it with --force.`
+    return `Nothing was written, because the changes would break existing consumers: ${names}. ${fix}${plan.aggregateChanges.length === 0 ? ', or overwrite it with --force' : ''}.`
   if (check !== true || plan.files.every(({ state }) => state === 'unchanged')) return undefined
   const formatters = plan.files.some(({ state }) => state === 'outdated')
     ? ' Keep formatters such as Prettier out of that folder, because this check compares the text.'
     : ''
   return `Out of date. Run \`outbox contracts ${shellWord(module)} --out ${shellWord(out)}\` and commit what it writes.${formatters}`
+}
+
+function adviseFix(broken: readonly Judgement[], { aggregateChanges }: Plan): string {
+  if (aggregateChanges.length === 0) return 'Raise its `version` and give it an `upcast`'
+  const changes = aggregateChanges.map(({ event, change }) => `${change} in ${eventName(event)}`)
+  const undo = `The \`aggregateType\` changed ${changes.join(', ')}. ${UNDO_AGGREGATE_TYPE}`
+  const others = broken.filter((one) => !aggregateChanges.some(({ event }) => event === one))
+  if (others.length === 0) return undo
+  return `${undo}. For ${others.map(eventName).join(', ')}, raise the \`version\` and add an \`upcast\``
+}
+
+function eventName({ type, version }: Judgement): string {
+  return `${type} v${version}`
 }
 
 /** The `--json` output. */
@@ -117,7 +131,7 @@ function reportLines({ folder, events, files }: Plan, written: boolean): readonl
   ]
 }
 
-function eventLine({ type, version }: Judgement, path: string, what: string): string {
+function eventLine(event: Judgement, path: string, what: string): string {
   const where = path === '' ? '' : `${path}: `
-  return `${type} v${version}: ${where}${what}`
+  return `${eventName(event)}: ${where}${what}`
 }

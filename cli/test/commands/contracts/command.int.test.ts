@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
-import { mkdir, rm, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -94,6 +94,26 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({
       code: 1,
       out: expect.stringContaining('OrderPaid v1: the published file is not a JSON Schema: restore it\n'),
+    })
+  })
+
+  it('advises undoing a changed aggregateType, and warns if a new version keeps the change', async () => {
+    const { event, module, contracts } = await setUp()
+    const renamed = async (version: number): Promise<string> =>
+      module(
+        (await readFile(await event('OrderPaid', version, PAID), 'utf8')).replace("'Order'", "'Purchase'"),
+      )
+    await contracts(await event('OrderPaid', 1, PAID))
+    for (const flags of [['--check'], []]) {
+      const { code, error } = await contracts(await renamed(1), ...flags)
+      expect(code).toBe(1)
+      expect(error).toContain('changed from "Order" to "Purchase" in OrderPaid v1. Undo that change')
+      expect(error).not.toContain('upcast')
+    }
+    await contracts(await renamed(2))
+    expect(await contracts(await renamed(2), '--check')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('OrderPaid v2: warning: this version changes the `aggregateType`'),
     })
   })
 
