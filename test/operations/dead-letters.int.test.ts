@@ -161,7 +161,7 @@ testSections(setup, DEAD_LETTERS, {
     expect(await queueLength(queues, redriveQueue)).toBe(0)
   },
 
-  'redrives-refused': async (step) => {
+  'redrives-refused': async (step, followDoctor) => {
     const [orphan, unwanted] = [await writeBroken('orphan'), await writeDeadLetter('unwanted orphan')]
     for (const { aggregateId, eventId } of [orphan, unwanted])
       await setup.documents.send(
@@ -175,9 +175,7 @@ testSections(setup, DEAD_LETTERS, {
     await queues.send(new SendMessageCommand({ QueueUrl: redriveQueue, MessageBody: 'not a notice' }))
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('redrives-refused')
-    expect(
-      await step(`aws logs tail <RedriveLogs> --since 1h --filter-pattern '{ $.messageId = "*" }'`),
-    ).toMatch(/A redrive message was refused\. Expected/)
+    expect(await followDoctor()).toMatch(/A redrive message was refused\. Expected/)
     expect(await step('outbox list --stack <stack> --status dead')).toContain('Thing/edited notice')
     await repair(event)
     await step('outbox redrive <eventId> --stack <stack>', idOf(event))

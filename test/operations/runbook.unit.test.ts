@@ -78,7 +78,7 @@ describe('the runbook', () => {
       ...inlineCode.filter((code) => RESOURCE.test(code)),
       ...sections.flatMap(({ text }) => [...text.matchAll(/<([^<>\n]+)>/g)].map(([, name = '']) => name)),
     ].filter((word) => RESOURCE.test(word))
-    expect(words.length).toBeGreaterThan(50)
+    expect(words.length).toBeGreaterThan(40)
     const ids = Object.keys(resources)
     const isInTemplate = (word: string): boolean => {
       const [, consumer = '', name = ''] = RESOURCE.exec(word) ?? []

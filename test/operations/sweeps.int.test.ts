@@ -30,7 +30,7 @@ async function writeHandedOver(text: string): Promise<OutboxEvent> {
 }
 
 testSections(setup, SWEEPS, {
-  'sweeper-errors': async (step) => {
+  'sweeper-errors': async (step, followDoctor) => {
     const stopCrashing = cloud.intercept(async (call, next) =>
       call.caller.name === cloud.logicalId(SWEEPER) ? killCaller(cloud, call) : next(),
     )
@@ -40,7 +40,7 @@ testSections(setup, SWEEPS, {
     await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeper-errors')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +2\n/)
-    await step('aws logs tail <SweeperLogs> --since 1h')
+    await followDoctor()
     expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/for the sweeper')
     const names = { eventId: event.eventId }
     expect(await step('outbox show <eventId> --stack <stack>', { names })).toMatch(/\nnext +the sweeper/)
@@ -58,32 +58,28 @@ testSections(setup, SWEEPS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
-  'sweeps-incomplete': async (step) => {
+  'sweeps-incomplete': async (step, followDoctor) => {
     for (const operation of ['Scan', 'Query'])
       cloud.faults.inject({ service: 'dynamodb', operation, caller: SWEEPER, kind: 'throttle' })
     const event = await writeHandedOver('not looked for')
     // The alarm needs two periods with an incomplete sweep.
     await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeps-incomplete')
-    expect(
-      await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`),
-    ).toMatch(/"phase":"(levels|due|notices|archive)"/)
+    expect(await followDoctor()).toMatch(/"phase":"(levels|due|notices|archive)"/)
     expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +1\n/)
     cloud.faults.clear()
     await cloud.clock.advance('5m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
-  'records-unreadable': async (step) => {
+  'records-unreadable': async (step, followDoctor) => {
     const event = await writeHandedOver('edited')
     await editRow(setup, event, { obShard: `R#${cloud.region}#99` })
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('records-unreadable')
     const { eventId } = event
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toContain(`${eventId} of Thing/edited`)
-    expect(
-      await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`),
-    ).toContain(eventId)
+    expect(await followDoctor()).toContain(eventId)
     expect(
       await step('outbox show <eventId> --aggregate <Type/id> --stack <stack>', {
         names: { eventId, 'Type/id': 'Thing/edited' },
@@ -97,7 +93,7 @@ testSections(setup, SWEEPS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
-  'archive-delay': async (step) => {
+  'archive-delay': async (step, followDoctor) => {
     cloud.faults.inject({ service: 's3', operation: 'PutObject', kind: 'error', code: 'AccessDenied' })
     const event = await writeOne('for the archive')
     await cloud.clock.advance('1m')
@@ -107,9 +103,7 @@ testSections(setup, SWEEPS, {
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nproblem +waiting for archive /,
     )
-    expect(
-      await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.phase = "archive" }'`),
-    ).toContain('AccessDenied')
+    expect(await followDoctor()).toContain('AccessDenied')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nwaiting for archive +[1-9]/)
     const list = () => step('outbox archive ls --stack <stack> --since 2d')
     expect(await list()).not.toContain('.ndjson.gz')

@@ -17,7 +17,14 @@ interface StepOptions {
 
 /** Fills in the placeholders of one of the section's commands, runs it, and returns its output. */
 export type Step = (command: string, options?: StepOptions) => Promise<string>
-type Scenario = (step: Step) => Promise<void>
+/**
+ * Runs `doctor`, and then the first `aws` command in its advice for the finding that has this text.
+ * @default - the finding about the section's alarm
+ */
+type FollowDoctor = (finding?: string) => Promise<string>
+type Scenario = (step: Step, followDoctor: FollowDoctor) => Promise<void>
+
+const DOCTOR = 'outbox doctor --stack <stack>'
 
 /**
  * Adds a test for each section of the runbook. Its scenario must run every command of that section, and no other.
@@ -35,12 +42,21 @@ export function testSections<Heading extends string>(
       const { commands = [], chapter = '' } = sections.find((section) => section.heading === heading) ?? {}
       const executed = new Set<string>()
       const linesBefore = new Map(functionsOf(setup).map((name) => [name, setup.cloud.logLines(name).length]))
+      const note = (command: string): void => {
+        expect(commands, 'the section has no such command').toContain(command)
+        executed.add(command)
+      }
       try {
-        await scenarios[heading](async (command, options = {}) => {
-          expect(commands, 'the section has no such command').toContain(command)
-          executed.add(command)
-          return runCommand(setup, command, options, linesBefore)
-        })
+        await scenarios[heading](
+          async (command, options = {}) => {
+            note(command)
+            return runCommand(setup, command, options, linesBefore)
+          },
+          async (finding = `-${heading} is firing`) => {
+            note(DOCTOR)
+            return runCommand(setup, await readAdvice(setup, finding), {}, linesBefore)
+          },
+        )
       } finally {
         // Faults that a failed scenario left behind must not fail the next one.
         setup.cloud.faults.clear()
@@ -68,6 +84,15 @@ export function queriedFields(heading: string): Record<string, unknown> {
     query.replaceAll(/"[^"]+"|@\w+|\w+\(|\b(filter|fields|stats|by|sort|desc)\b/g, '').match(/\w+/g) ?? []
   expect(fields).toContain('aggregateId')
   return Object.fromEntries(fields.map((field) => [field, expect.anything()]))
+}
+
+async function readAdvice(setup: RunbookSetup, finding: string): Promise<string> {
+  const { out } = await runOutbox(setup, ['doctor', '--stack', 'Shop'])
+  const lines = out.split('\n')
+  const advice = lines.find((_, place) => lines[place - 1]?.includes(finding)) ?? ''
+  const [, command] = /(?:`|→ )(aws [^`]+)/.exec(advice) ?? []
+  if (command === undefined) throw new Error(`Expected an aws command for "${finding}", got:\n${out}`)
+  return command
 }
 
 function functionsOf({ cloud }: RunbookSetup): readonly string[] {

@@ -26,7 +26,9 @@ import { permissions } from './checks/permissions.js'
 import { deadLetterQueue, redriveQueue, relayFailureQueue } from './checks/queues.js'
 import { mappingFilter, mappingSettings, mappingSource, relayMapping } from './checks/relay.js'
 import { deadLetters, foreignRegions, oldPending, strayRows } from './checks/rows.js'
+import { scheduledEvents } from './checks/scheduled-events.js'
 import { subscriberStates, undeliveredEvents } from './checks/subscribers.js'
+import { blockedFunctions, heartbeatRule } from './checks/switched-off.js'
 import {
   ownerIndex,
   streamReaders,
@@ -118,7 +120,9 @@ export const CHECKS: readonly Check[] = [
   mappingFilter,
   mappingSettings,
   functionEnvironments,
+  blockedFunctions,
   sweepSchedule,
+  heartbeatRule,
   missingMetrics,
   eventBus,
   busPolicy,
@@ -135,6 +139,7 @@ export const CHECKS: readonly Check[] = [
   foreignRegions,
   strayRows,
   oldPending,
+  scheduledEvents,
   deadLetters,
   consumerMessages,
   movingLetters,

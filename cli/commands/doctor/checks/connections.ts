@@ -4,6 +4,7 @@ import type { Rule } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { parseSources } from '../../../../lib/environment.js'
 import { parseJson } from '../../../../lib/util/json.js'
+import { awsCommand } from '../../printed-command.js'
 import { hasStalledAlarm } from '../../shared/aws/alarms.js'
 import { busName, outboxBuses } from '../../shared/aws/outbox-buses.js'
 import type { StackContents } from '../../shared/aws/stack-contents.js'
@@ -13,11 +14,18 @@ import { explainUnsearched, findProvenConsumers } from '../../shared/deployment/
 import { readBusRules } from '../../shared/deployment/listeners.js'
 import { mayTakeSources } from '../../shared/deployment/sources.js'
 import { listConsumerConstructs } from '../../shared/deployment/stack-constructs.js'
+import { shellWord } from '../../text.js'
 import { type Answer, type Check, problem, sendMissedAdvice, unknown, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
 
 const reconnectAdvice = ({ isForeign }: ConsumerContext): string =>
   `${sendMissedAdvice(isForeign)}; docs/operations.md#reconnect-a-consumer`
+
+/** The command is in backticks. */
+export function suggestEnableRule(name: string, busArn: string): string {
+  const flags = `--name ${shellWord(name)} --event-bus-name ${shellWord(busName(busArn))}`
+  return `\`${awsCommand(`events enable-rule ${flags}`)}\``
+}
 
 /** Reports nothing while all are connected, or if the check `consumers` cannot list them. */
 export const connections: Check = {
@@ -66,7 +74,7 @@ async function checkDisabledRule(
   name: string,
   queueArn: string,
   busArn: string,
-  { Name }: Rule,
+  { Name = '' }: Rule,
   context: ConsumerContext,
 ): Promise<Answer[]> {
   const others = await readBusRules(context.bus(busArn), (rule) => rule.name !== Name)
@@ -74,7 +82,8 @@ async function checkDisabledRule(
   if (filling.some(({ isEnabled }) => isEnabled)) return []
   const disabled = [...filling.map((rule) => rule.name), Name].join(', ')
   const what = `No enabled rule on ${busName(busArn)} sends events to ${name}. Disabled: ${disabled}`
-  const mend = `enable its rule, or repair your own if the app passes one as \`rule\`, ${reconnectAdvice(context)}`
+  const enable = suggestEnableRule(filling[0]?.name ?? Name, busArn)
+  const mend = `enable its rule with ${enable}, or repair your own if the app passes one as \`rule\`, ${reconnectAdvice(context)}`
   const { read } = await context.consumers()
   const consumer = read.find(({ status }) => status.queue === queueName(queueArn))?.consumer ?? undefined
   if (consumer?.expectsNoRule === true)

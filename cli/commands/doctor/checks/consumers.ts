@@ -31,6 +31,7 @@ import {
   unknown,
 } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
+import { suggestLogCommand } from '../log-command.js'
 
 const RUNBOOK = {
   failing: 'docs/operations.md#consumer-failing',
@@ -172,7 +173,11 @@ export async function backlogOf(
     const last = signs.at(-1)
     if (last === undefined) return [ok(`${backlog}, with no sign of a long wait`)]
     const seen = signs.map(({ text }) => text).join(', and ')
-    const mend = `${gap > LONG_WAIT ? unstickAdvice(consumer.name, context.isForeign) : "read its handler's log"}; ${last.runbook}`
+    const isStuck = gap > LONG_WAIT
+    const filter = isStuck ? '{ $.outcome = "stuck" }' : undefined
+    const log =
+      (await suggestLogCommand(context.clients, consumer.functionName, filter)) ?? "read its handler's log"
+    const mend = `${isStuck ? unstickAdvice(log, consumer.name, context.isForeign) : log}; ${last.runbook}`
     return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend)]
   } catch (error) {
     if (context.isForeign && isDenied(error))
@@ -183,9 +188,9 @@ export async function backlogOf(
   }
 }
 
-function unstickAdvice(name: string, isForeign?: boolean): string {
+function unstickAdvice(log: string, name: string, isForeign?: boolean): string {
   const skip = suggestOutboxCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`, isForeign)
-  return `search its handler's log for "stuck", and run ${suggestOutboxCommand('history <Type/id>', isForeign)}. If the missing event will never come, run ${skip}`
+  return `${log} to find the "stuck" aggregate, and run ${suggestOutboxCommand('history <Type/id>', isForeign)}. If the missing event will never come, run ${skip}`
 }
 
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */

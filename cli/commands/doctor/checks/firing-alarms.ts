@@ -3,13 +3,18 @@
 import { awsCommand, outboxCommand } from '../../printed-command.js'
 import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
-import { type Check, warning } from '../check.js'
+import { type Answer, type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
+import { suggestLogCommand } from '../log-command.js'
+import { suggestCauseCommands } from './alarm-causes.js'
+
+type Context = ConsumerContext & Partial<Pick<DoctorContext, 'outbox'>>
 
 /** Reports nothing while none fires. */
-export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, 'outbox'>>> = {
+export const firingAlarms: Check<Context> = {
   name: 'firing alarms',
-  run: async ({ outbox, options, alarms, consumers }) => {
+  run: async (context) => {
+    const { outbox, options, alarms, consumers } = context
     // The check `consumers` says why they cannot be listed.
     const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
     const firing = (await alarms()).firing({
@@ -19,14 +24,42 @@ export const firingAlarms: Check<ConsumerContext & Partial<Pick<DoctorContext, '
         .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])
         .map(queueName),
     })
-    return firing.map(({ name, description }) => {
+    const answers: Answer[] = []
+    for (const { name, description } of firing) {
       const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)
-      const quoted = description.match(/`(npx outbox (?!doctor)|aws logs tail )[^`]+`/g) ?? []
-      const commands = options.json ? quoted : quoted.map(retargetCommand)
       const runbook = `follow ${description.slice(description.lastIndexOf('docs/'))}`
-      return warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then '))
-    })
+      const commands = await listCommands(name, description, context)
+      answers.push(warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then ')))
+    }
+    return answers
   },
+}
+
+/** The commands in the alarm's description, and those that it lacks. */
+async function listCommands(alarm: string, description: string, context: Context): Promise<string[]> {
+  const { clients, outbox, options } = context
+  // A log group in angle brackets was not known at synth.
+  const quoted = description.match(/`(npx outbox (?!doctor)|aws logs tail (?!\S*<))[^`]+`/g) ?? []
+  const commands = options.json ? quoted : quoted.map(retargetCommand)
+  const section = description.slice(description.lastIndexOf('#') + 1)
+  if (outbox !== undefined && alarm === `${monitoredName(outbox)}-${section}`)
+    return [...commands, ...(await suggestCauseCommands(clients, outbox, section))]
+  if (!section.startsWith('consumer-') || quoted.some((command) => command.startsWith('`aws logs ')))
+    return commands
+  // A description leaves out the log if it might not fit.
+  const log = await suggestLogCommand(clients, await findHandler(alarm, context))
+  return log === undefined ? commands : [log, ...commands]
+}
+
+/** The function of the consumer that has this alarm. */
+async function findHandler(alarm: string, { alarms, consumers }: Context): Promise<string | undefined> {
+  const { read = [] } = (await consumers().catch(() => undefined)) ?? {}
+  const all = await alarms()
+  return read
+    .flatMap(({ consumer }) => consumer ?? [])
+    .find(({ deadLetterQueueUrl }) =>
+      all.ofConsumer(queueName(deadLetterQueueUrl)).some((notice) => notice.alarm === alarm),
+    )?.functionName
 }
 
 /** An alarm's command ends with `--stack`, which can be a placeholder, and lacks flags such as `--region`. */

@@ -18,9 +18,11 @@ import { guarantees } from './guarantees.js'
 import { movingLetters } from './moving-letters.js'
 import { patterns, warnOfEditedPattern, warnOfNarrowPattern } from './patterns.js'
 import { notRunning, subscriberStates } from './subscribers.js'
+import { blockedFunctions } from './switched-off.js'
 
 export const FOREIGN_CHECKS: readonly Check<ForeignContext>[] = [
   firingAlarms,
+  blockedFunctions,
   checkEach(subscriberStates.name, checkSubscriber),
   checkEach(connections.name, checkConnection),
   checkEach(patterns.name, checkPatterns),

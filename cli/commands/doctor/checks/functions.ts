@@ -3,8 +3,9 @@ import { functionVariable } from '../../shared/aws/find-outbox.js'
 import { type Datapoint, functionMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import type { OutboxFunctions } from '../../shared/deployment/deployment.js'
 import { ageText } from '../../text.js'
-import { type Check, ok, problem, undoManualChange, unknown } from '../check.js'
+import { type Answer, type Check, ok, problem, undoManualChange, unknown } from '../check.js'
 import type { DoctorContext } from '../context.js'
+import { suggestLogCommand } from '../log-command.js'
 import { isSweeperPaused } from './pause.js'
 
 const OF_ALL = ['name', 'tableName', 'partitionKey', 'sortKey', 'ttlAttribute'] as const
@@ -58,25 +59,31 @@ const LEFT_OUT = 5
 export const sweepSchedule: Check = {
   name: 'sweeps',
   run: async (context) => {
-    const { outbox, functions, clock } = context
+    const { clients, outbox, functions, clock } = context
     const { sweeperFunctionName, stack } = outbox
     if (await isSweeperPaused(context)) return []
     if (sweeperFunctionName === undefined) return unknown('The sweeper is not known', 'pass --stack <name>')
     const now = clock.now()
     const sweeps = await readSweeps(context)
-    const fix = `docs/operations.md#no-heartbeat; is the schedule of stack ${stack} enabled?`
+    const reportSilence = async (what: string): Promise<Answer> => {
+      const log = (await suggestLogCommand(clients, sweeperFunctionName)) ?? "read the sweeper's log"
+      return problem(
+        what,
+        `${log}; docs/operations.md#no-heartbeat; is the schedule of stack ${stack} enabled?`,
+      )
+    }
     if (sweeps.length === 0) {
       const changedAt = Date.parse((await functions()).sweeper?.LastModified ?? '')
       return now - changedAt < LOOK_BACK * MINUTE * 1_000
         ? unknown('None yet: the sweeper was deployed a moment ago')
-        : problem(`None in the last ${LONGEST_INTERVAL} minutes: nothing is retried`, fix)
+        : reportSilence(`None in the last ${LONGEST_INTERVAL} minutes: nothing is retried`)
     }
     const silence = now - Math.max(...sweeps.map(({ at }) => at))
     const interval = usualInterval(sweeps.map(({ at }) => at))
     const age = ageText(Math.round(silence / 1_000))
     // A data point's time is rounded down to the minute.
     if (interval !== undefined && silence > (LEFT_OUT + 1) * interval)
-      return problem(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`, fix)
+      return reportSilence(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`)
     const count = sumValues(sweeps.filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000))
     return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
   },

@@ -1,6 +1,7 @@
+import { awsCommand } from '../../printed-command.js'
 import { requireResource } from '../../shared/aws/find-outbox.js'
 import { queueAttributes, redriveQueueUrl, relayFailureQueueUrl } from '../../shared/aws/queues.js'
-import { plural } from '../../text.js'
+import { plural, shellWord } from '../../text.js'
 import { type Check, ok, problem, undoManualChange } from '../check.js'
 
 export const deadLetterQueue: Check = {
@@ -51,11 +52,12 @@ export const relayFailureQueue: Check = {
         undoManualChange(outbox),
       )
     const count = Number(attributes['ApproximateNumberOfMessages'])
+    const purge = awsCommand(`sqs purge-queue --queue-url ${shellWord(await url)}`)
     return count === 0
       ? ok('empty')
       : problem(
           `The stream mapping discarded records: ${plural(count, 'message')}`,
-          'the sweeper delivers their events, so purge the queue afterwards; docs/operations.md#relay-failures',
+          `the sweeper delivers their events, so purge the queue afterwards with \`${purge}\`; docs/operations.md#relay-failures`,
         )
   },
 }

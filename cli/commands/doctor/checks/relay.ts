@@ -3,6 +3,7 @@ import { parseJson } from '../../../../lib/util/json.js'
 import { awsCommand } from '../../printed-command.js'
 import { REPLACE_MAPPING } from '../../shared/aws/mappings.js'
 import { type Check, ok, problem } from '../check.js'
+import { suggestLogCommand } from '../log-command.js'
 import { isSweeperPaused } from './pause.js'
 
 /** https://docs.aws.amazon.com/lambda/latest/api/API_GetEventSourceMapping.html */
@@ -25,9 +26,9 @@ export const relayMapping: Check = {
         `It is ${State}: events wait for the sweeper`,
         awsCommand(`lambda update-event-source-mapping --uuid ${UUID} --enabled`),
       )
-    return LastProcessingResult.startsWith('PROBLEM')
-      ? problem(`It is ${State}, its last result: ${LastProcessingResult}`, "see the relay's log")
-      : ok(`${State}`)
+    if (!LastProcessingResult.startsWith('PROBLEM')) return ok(`${State}`)
+    const log = await suggestLogCommand(context.clients, context.outbox.relayFunctionName)
+    return problem(`It is ${State}, its last result: ${LastProcessingResult}`, log ?? "see the relay's log")
   },
 }
 

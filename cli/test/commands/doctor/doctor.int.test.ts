@@ -31,7 +31,7 @@ const mappingId = cloud.physicalId('Shop/Outbox/RelayMapping')
 const bus = cloud.physicalId('Shop/Outbox/EventBus')
 
 function mask(text: string): string {
-  return masked(text, {
+  return masked(text.replace(cloud.physicalId('Shop/Outbox/RelayFailureQueue'), '<failures>'), {
     [folder]: '<folder>',
     [outboxName]: '<outbox>',
     [tableName]: '<table>',
@@ -180,7 +180,7 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  redrive queue  Its redrive policy does not name the dead-letter queue, so the SQS console cannot move notices',
     undo,
     'problem  relay-failure queue  The stream mapping discarded records: 1 message',
-    '→ the sweeper delivers their events, so purge the queue afterwards; docs/operations.md#relay-failures',
+    '→ the sweeper delivers their events, so purge the queue afterwards with `aws sqs purge-queue --queue-url <failures>`; docs/operations.md#relay-failures',
     "problem  rows' Regions  Rows wait for Regions where this table has no replica: 1 for eu-west-1",
     "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1 --local <folder> --bus gone`",
     'problem  stray rows  An invalid owner, shard or due time hides 1 row from the sweeper: event-3 of Thing/3',

@@ -21,6 +21,7 @@ const mail = {
 function backlog(waiting: number, ages: number[] | Error, Id = 'retried') {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(() => clients.close())
+  mockClient(clients.lambda).resolves({ LoggingConfig: { LogGroup: 'MailLogs' } })
   mockClient(clients.cloudWatch)
     .on(GetMetricDataCommand)
     .callsFake(async () =>
@@ -51,7 +52,7 @@ it.each([
     {
       result: 'unknown',
       what: expect.stringContaining(sign),
-      mend: expect.stringContaining('#consumer-stalled'),
+      mend: expect.stringMatching(/^`aws logs tail MailLogs --since 1h.*#consumer-stalled$/),
     },
   ])
 })

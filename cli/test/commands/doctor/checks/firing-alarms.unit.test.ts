@@ -71,3 +71,26 @@ it("warns about the keeper of a consumer's stack, even if its alarm names anothe
     { what: expect.stringContaining('Shop-DeadLetterKeeper') },
   ])
 })
+
+it.each([
+  ['leaves it out', ''],
+  ['has a placeholder for it', 'Log: `aws logs tail /aws/lambda/<Handler> --since 1h`. '],
+])("looks up a consumer's log if the alarm's description %s", async (_, log) => {
+  const stalled = alarm('Mail', 'consumer-stalled', '', {
+    AlarmDescription: `Trouble. Run \`npx outbox doctor --stack Shop\`. ${log}docs/operations.md#consumer-stalled`,
+    Dimensions: [{ Name: 'QueueName', Value: 'mail-dead' }],
+  })
+  const read = ['books', 'mail'].map((name) => ({
+    consumer: { functionName: name, deadLetterQueueUrl: `https://sqs.example/1/${name}-dead` },
+  }))
+  const context = {
+    outbox: { name: 'Orders', stack: 'Shop', environment: {} },
+    options: {},
+    clients: { lambda: { send: async () => ({}) } },
+    alarms: async () => new Alarms([stalled], []),
+    consumers: async () => ({ routes: [], read }),
+  }
+  expect(await firingAlarms.run(context as never)).toMatchObject([
+    { mend: '`aws logs tail /aws/lambda/mail --since 1h`, then follow docs/operations.md#consumer-stalled' },
+  ])
+})

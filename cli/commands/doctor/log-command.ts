@@ -1,0 +1,25 @@
+import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { awsCommand } from '../printed-command.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import { shellWord } from '../text.js'
+
+/**
+ * The command that shows a function's log, in backticks. It is undefined if the function is unknown or cannot be read,
+ * so that a finding is still reported without it.
+ *
+ * @param filter a filter pattern of CloudWatch Logs
+ */
+export async function suggestLogCommand(
+  clients: AwsClients,
+  functionName: string | null | undefined,
+  filter?: string,
+): Promise<string | undefined> {
+  if (!functionName) return undefined
+  const fn = await clients.lambda
+    .send(new GetFunctionConfigurationCommand({ FunctionName: functionName }))
+    .catch(() => undefined)
+  if (fn === undefined) return undefined
+  const group = shellWord(fn.LoggingConfig?.LogGroup ?? `/aws/lambda/${functionName}`)
+  const flag = filter === undefined ? '' : ` --filter-pattern ${shellWord(filter)}`
+  return `\`${awsCommand(`logs tail ${group} --since 1h${flag}`)}\``
+}
