@@ -16,7 +16,10 @@ export interface History {
   readonly complete: boolean
   /** What could not be seen, and how to see it. */
   readonly gaps: readonly string[]
-  /** What was not searched, without any sign that something is there. Absent if there is nothing to say. */
+  /**
+   * What was not searched, without any sign that something is there, and why a rule that nearly matches an event does
+   * not get it. Absent if there is nothing to say.
+   */
   readonly hints?: readonly string[]
 }
 

@@ -5,8 +5,10 @@ import { mapConcurrently } from '../../../lib/util/collections.js'
 import { hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { summarizeNearMisses } from '../shared/aws/near-miss.js'
 import { explainReadError } from '../shared/deployment/consumer.js'
 import { createDeployment } from '../shared/deployment/deployment.js'
+import { readNearMisses } from '../shared/deployment/listening-rules.js'
 import { CONCURRENT_CONSUMERS } from '../shared/deployment/routes.js'
 import type { DropRecord, SkipRecord } from '../shared/events/drop-records.js'
 import {
@@ -96,6 +98,11 @@ export async function readHistory(
     },
     { concurrency: CONCURRENT_CONSUMERS },
   )
+  const misses = await readNearMisses(
+    deployment,
+    events.filter(({ source, type }) => source && type),
+  )
+  hints.push(...summarizeNearMisses(misses).map(({ text }) => text))
   const positions = answers.flatMap(({ position }) => position ?? [])
   const isWhole = options.since === undefined && options.until === undefined && found.length <= options.limit
   if (isWhole && !hasArchive(outbox)) for (const gap of expiryGaps(events, positions)) gaps.add(gap)

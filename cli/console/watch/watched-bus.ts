@@ -1,5 +1,6 @@
 import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import type { BusEvent, LocalCloud } from '../../../local/cloud/index.js'
+import { type NearMiss, summarizeNearMisses } from '../../commands/shared/aws/near-miss.js'
 import type { BusState } from '../console-state.js'
 import type { EventIds } from './event-ids.js'
 import { busNameOf } from './find-lanes.js'
@@ -43,11 +44,12 @@ export class WatchedBus {
     }
   }
 
-  onEvent(event: BusEvent, lanes: readonly WatchedLane[]): void {
+  onEvent(event: BusEvent, lanes: readonly WatchedLane[], misses: readonly NearMiss[] = []): void {
     const eventId = this.#eventIdOf(event)
     if (eventId === undefined) return
     const { journeys, cloud } = this.#options
-    const add = (text: string): void => journeys.add(eventId, cloud.clock.now(), text)
+    const add = (text: string, isProblem?: boolean): void =>
+      journeys.add(eventId, cloud.clock.now(), text, isProblem)
     this.#accepted += 1
     add(this.step)
     const matching = lanes.filter(({ lane }) =>
@@ -56,6 +58,7 @@ export class WatchedBus {
     const journey = journeys.of(eventId)
     journey.isUnmatched = matching.length === 0 && journey.isUnmatched !== false
     if (matching.length === 0) add(`No ${this.#isCustom ? 'subscriber' : 'rule with a target'} matched it`)
+    for (const { text, isMistake } of summarizeNearMisses(misses)) add(text, isMistake)
     for (const lane of matching) lane.onMatched(eventId, this.#isCustom ? 'subscriber' : 'rule')
   }
 

@@ -142,7 +142,7 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     expect((await cli(['status'])).out).toContain('Stock')
     expect(await readJson('history', 'Order/bad')).toMatchObject({
       events: [deadIn('Ledger'), deadIn('Stock')],
-      hints: [expect.stringContaining('Left out 1 dead letter of Ledger')],
+      hints: expect.arrayContaining([expect.stringContaining('Left out 1 dead letter of Ledger')]),
     })
 
     const erased = await cli(['erase', 'Order/bad', '--undelivered', '--yes'])

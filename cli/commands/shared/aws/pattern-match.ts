@@ -125,7 +125,7 @@ function acceptsEveryLiveEvent({ name, test }: CompiledField): boolean {
 }
 
 /** Multiplies out each `$or`. EventBridge treats the name `a.b` like `b` inside `a`, in patterns and in events. */
-function expandAlternatives(pattern: unknown, path: readonly string[]): Condition[][] {
+export function expandAlternatives(pattern: unknown, path: readonly string[]): Condition[][] {
   if (!isPlainObject(pattern)) return [[{ path, entries: pattern }]]
   let alternatives: Condition[][] = [[]]
   for (const [name, subpattern] of Object.entries(pattern)) {
@@ -169,6 +169,6 @@ function compileList(entries: unknown): Test {
   return (value) => matchList(list, value)
 }
 
-function allowsAbsence(entries: unknown): boolean {
+export function allowsAbsence(entries: unknown): boolean {
   return Array.isArray(entries) && entries.some((entry) => isPlainObject(entry) && entry['exists'] === false)
 }

@@ -109,7 +109,7 @@ export function createConsumerScope(
   return { ...createAccount(clients, feedback), stackName }
 }
 
-function createAccount(clients: AwsClients, feedback?: ReadFeedback): Account {
+export function createAccount(clients: AwsClients, feedback?: ReadFeedback): Account {
   const stack = onceEach((name: string) => StackContents.list(clients, name))
   const stackEvents = onceEach((name: string) => openStackEvents(clients, name, feedback), parseStackName)
   return {

@@ -74,7 +74,7 @@ function summarizeRule(
 }
 
 /** False for a schedule, for an outbox's heartbeat, and for the rule of an archive. */
-function mayCarryEvents({ Name, EventPattern, ManagedBy }: Rule): boolean {
+export function mayCarryEvents({ Name, EventPattern, ManagedBy }: Rule): boolean {
   const pattern = parseJson(EventPattern)
   const isArchiveRule = ManagedBy !== undefined && Name?.startsWith('Events-Archive-') === true
   return isPlainObject(pattern) && String(pattern['source']) !== HEARTBEAT.source && !isArchiveRule

@@ -229,7 +229,7 @@ it('reports a stack that the role may not read once, and does not fail', async (
   })
   expect((await run('Limited', `history ${AGGREGATE}`)).json).toMatchObject({
     complete: true,
-    hints: [expect.stringContaining(report.place)],
+    hints: expect.arrayContaining([expect.stringContaining(report.place)]),
   })
   const findings: Finding[] = (await run('Limited', 'doctor')).json.findings
   expect(findings.filter(({ what }) => what.includes('Mailing'))).toMatchObject([{ result: 'unknown' }])
