@@ -24,6 +24,8 @@ export interface ConsoleState {
   readonly alarms: readonly FiringAlarm[]
   /** The errors of the app's own functions, newest first. A consumer's failing events are in its lane. */
   readonly failures: readonly FunctionFailure[]
+  /** What IAM has denied since the last deployment, oldest first. */
+  readonly denials: readonly string[]
   readonly outboxes: readonly OutboxState[]
   readonly buses: readonly BusState[]
   readonly lanes: readonly LaneState[]

@@ -47,6 +47,7 @@ export async function localCommand(
         pairArgument('name=value, such as ssm:/shop/currency=EUR'),
       ),
     )
+    .option('--iam', "enforce the template's permissions (default: every call is allowed)")
     .option('--lambda-authorizers', "run your APIs' Lambda authorizers (default: every request passes)")
 
   if (args.includes('local')) await addFaultOption(command)

@@ -15,5 +15,6 @@ export interface LocalOptions {
   readonly watch?: true
   readonly context?: Pairs
   readonly standIn?: Pairs
+  readonly iam?: true
   readonly lambdaAuthorizers?: true
 }

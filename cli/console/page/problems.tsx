@@ -9,13 +9,14 @@ interface ProblemsProps {
   readonly run: Act
 }
 
-/** Failed functions and firing alarms share a row, so that the events still begin on the first screen. */
+/** Failed functions, denied calls and firing alarms share a row, so that the events still begin on the first screen. */
 export function Problems(props: ProblemsProps): JSX.Element | null {
-  const { failures, alarms } = props.state
-  if (failures.length + alarms.length === 0) return null
+  const { failures, denials, alarms } = props.state
+  if (failures.length + denials.length + alarms.length === 0) return null
   return (
     <div class="problems">
       {failures.length > 0 && <Failures {...props} />}
+      {denials.length > 0 && <Denials denials={denials} />}
       {alarms.length > 0 && <Alarms alarms={alarms} />}
     </div>
   )
@@ -40,6 +41,22 @@ function Failures({ state: { failures }, now, run }: ProblemsProps): JSX.Element
               {ageText(Math.max(0, Math.round((now - at) / 1_000)))} ago
               {request !== null && `, on ${request}`}
             </span>
+          </li>
+        ))}
+      </ul>
+    </section>
+  )
+}
+
+function Denials({ denials }: { readonly denials: readonly string[] }): JSX.Element {
+  return (
+    <section class="failures" aria-labelledby="denials">
+      <h2 id="denials">{plural(denials.length, 'permission')} denied</h2>
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a long list scrolls, which needs the keyboard's focus */}
+      <ul tabIndex={0}>
+        {denials.map((denial) => (
+          <li key={denial} class="problem">
+            {denial}
           </li>
         ))}
       </ul>

@@ -52,7 +52,7 @@ export async function handler({ body }) {
   return { statusCode: 200, body: answer }
 }`
 
-it('outbox local --watch follows an editing session', { timeout: 120_000 }, async () => {
+it('outbox local --watch follows an editing session, with IAM enforced', { timeout: 120_000 }, async () => {
   const paths = {
     'serverless-outbox': [resolve('lib/index.ts')],
     'serverless-outbox/cdk': [resolve('lib/cdk/index.ts')],
@@ -69,10 +69,14 @@ it('outbox local --watch follows an editing session', { timeout: 120_000 }, asyn
     'answer.ts': 'export const answer = "one"',
   })
   symlinkSync(resolve('node_modules'), project.path('node_modules'))
-  const child = spawn(process.execPath, ['--import', 'tsx', resolve('bin/outbox.ts'), 'local', '--watch'], {
-    cwd: project.root,
-    stdio: ['ignore', 'pipe', 'inherit'],
-  })
+  const child = spawn(
+    process.execPath,
+    ['--import', 'tsx', resolve('bin/outbox.ts'), 'local', '--watch', '--iam'],
+    {
+      cwd: project.root,
+      stdio: ['ignore', 'pipe', 'inherit'],
+    },
+  )
   const closed = once(child, 'close')
   onTestFinished(async () => {
     child.kill()
