@@ -81,12 +81,12 @@ export function inlineCommand(words: string, target?: ConsumerOptions): string {
   return `\`${outboxCommand(words, target)}\``
 }
 
-/** A command of the AWS CLI, for the same profile. @param words what follows `aws` */
+/** A command of the AWS CLI, for the same profile and Region. @param words what follows `aws` */
 export function awsCommand(
   words: string,
-  { profile }: OperateOptions = runningTarget.getStore() ?? {},
+  { profile, region }: OperateOptions = runningTarget.getStore() ?? {},
 ): string {
-  return ['aws', words, ...formatFlag(['--profile', profile])].join(' ')
+  return ['aws', words, ...formatFlag(['--region', region]), ...formatFlag(['--profile', profile])].join(' ')
 }
 
 /** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */

@@ -107,7 +107,7 @@ export class Deployment {
         `cloudformation wait stack-delete-complete --stack-name ${name}`,
       ]),
       ...[...this.#buckets].map((bucket) => `s3 rb s3://${bucket} --force`),
-    ].map((command) => awsCommand(`${command} --region ${region}`, { profile }))
+    ].map((command) => awsCommand(command, { profile, region }))
   }
 
   async #deleteOnce(tool: 'cdk' | 'sdk'): Promise<string[]> {

@@ -39,6 +39,12 @@ it('a command of the AWS CLI repeats the profile', () => {
   expect(printed).toBe("aws sso login --profile 'r&d'")
 })
 
+it("a command of the AWS CLI repeats the Region, so that it does not reach the profile's own", () => {
+  expect(withCommandTarget({ region: 'eu-west-1' }, () => awsCommand('logs tail L'))).toBe(
+    'aws logs tail L --region eu-west-1',
+  )
+})
+
 it.each(['e1', '--all'])('the ID %s stays an argument beside --local', async (id) => {
   const printed = outboxCommand(`redrive ${eventIdWords(id)}`, { local: true })
   expect(await parse(printed)).toMatchObject({ args: [id], local: true })

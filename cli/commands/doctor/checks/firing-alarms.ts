@@ -44,7 +44,7 @@ async function listCommands(alarm: string, description: string, context: Context
   const section = description.slice(description.lastIndexOf('#') + 1)
   if (outbox !== undefined && alarm === `${monitoredName(outbox)}-${section}`)
     return [...commands, ...(await suggestCauseCommands(clients, outbox, section))]
-  if (!section.startsWith('consumer-') || quoted.some((command) => command.startsWith('`aws logs ')))
+  if (!section.startsWith('consumer-') || quoted.some((command) => command.includes('logs tail')))
     return commands
   // A description leaves out the log if it might not fit.
   const log = await suggestLogCommand(clients, await findHandler(alarm, context))
