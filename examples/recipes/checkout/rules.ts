@@ -10,30 +10,28 @@ export type Fact =
   | 'DeadlinePassed'
   | 'StockOverdue'
 
-type Decision =
+export type Decision =
   | typeof orderConfirmed
   | typeof orderCancelled
   | typeof releaseRequested
   | typeof refundRequested
   | typeof stockOverdue
 
-/** The events that these facts call for. `seen` has the facts in the order in which they were stored. */
-export function decide(seen: readonly Fact[]): Decision[] {
-  const before = (...facts: Fact[]): readonly Fact[] => {
-    const first = seen.findIndex((fact) => facts.includes(fact))
-    return first === -1 ? seen : seen.slice(0, first)
-  }
+/** The events that these facts call for. `decided` has the types of those that were already published. */
+export function decide(seen: readonly Fact[], decided: readonly string[]): Decision[] {
+  if (decided.includes(orderConfirmed.type)) return []
+  const has = (fact: Fact): boolean => seen.includes(fact)
   // The first deadline is the customer's. Once they have paid, our own services get a longer one.
-  const deadline = before('DeadlinePassed').includes('PaidInTime') ? 'StockOverdue' : 'DeadlinePassed'
-  const inTime = before(deadline, 'PaidLate', 'OutOfStock')
-  const hasFailed = inTime.length < seen.length
+  const deadline = has('PaidInTime') ? 'StockOverdue' : 'DeadlinePassed'
+  const hasFailed = has(deadline) || has('PaidLate') || has('OutOfStock')
 
-  if (inTime.includes('StockReserved') && inTime.includes('PaymentReceived')) return [orderConfirmed]
-  if (!hasFailed) return seen.includes('DeadlinePassed') ? [stockOverdue] : []
   // Undo every step that succeeded, even if it succeeded after the order was cancelled.
-  return [
-    orderCancelled,
-    ...(seen.includes('StockReserved') ? [releaseRequested] : []),
-    ...(seen.includes('PaymentReceived') ? [refundRequested] : []),
-  ]
+  if (hasFailed || decided.includes(orderCancelled.type))
+    return [
+      orderCancelled,
+      ...(has('StockReserved') ? [releaseRequested] : []),
+      ...(has('PaymentReceived') ? [refundRequested] : []),
+    ]
+  if (has('StockReserved') && has('PaymentReceived')) return [orderConfirmed]
+  return has('DeadlinePassed') ? [stockOverdue] : []
 }
