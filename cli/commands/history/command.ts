@@ -35,7 +35,7 @@ export function historyCommand(terminal: Terminal, ended: (code: ExitCode) => vo
         await withOutbox({ ...options, aggregate }, terminal, (clients, outbox, resolved) =>
           runQuery(
             { select: () => readHistory(clients, outbox, resolved, systemClock.now()) },
-            historyReport,
+            (history) => historyReport(history, (options.since ?? options.until) !== undefined),
             options,
             terminal,
           ),

@@ -3,7 +3,10 @@ import { aggregateHints } from '../shared/selection/no-match.js'
 import { printable, textTable } from '../text.js'
 import { type History, type HistoryEvent, noEventsText, stateText, versionLabel } from './history.js'
 
-export function historyReport(history: History): Report {
+const NOTHING_IN_RANGE = 'Nothing was found in this range. To see all events, leave out --since and --until.'
+
+/** @param hasRange whether `--since` or `--until` was given */
+export function historyReport(history: History, hasRange: boolean): Report {
   const { events, skips, positions, gaps, hints = [] } = history
   const listed = events.flatMap((event, place) => [
     ...(place > 0 ? [''] : []),
@@ -12,13 +15,14 @@ export function historyReport(history: History): Report {
   ])
   const notes = [...skips, ...positions].map(({ note }) => printable(note))
   const typos = events.length === 0 ? aggregateHints(history) : []
+  const range = events.length === 0 && hasRange ? [NOTHING_IN_RANGE] : []
   return {
     json: history,
     lines: [
       ...(events.length === 0 ? [printable(noEventsText(history))] : listed),
       ...(notes.length > 0 ? ['', ...notes] : []),
     ],
-    hints: [...typos, ...gaps, ...hints],
+    hints: [...typos, ...gaps, ...hints, ...range],
   }
 }
 

@@ -100,6 +100,7 @@ it.each([
   ['list --status published --aggregate Order/Shop --stack Stock', /^No published events match/],
   [`archive cat ${EMPTY_RANGE} --stack Shop`, /^No archived events/],
   [`archive ls ${EMPTY_RANGE} --stack Shop`, /^0 objects/],
+  [`history Order/Shop ${EMPTY_RANGE} --stack Shop`, /^Nothing was found in this range/],
   ['orphans list --stack Stock', /^No orphaned notices/],
 ])('`%s` succeeds, and ends by saying that it found nothing', async (command, line) => {
   const { code, text, last } = await outbox(command)

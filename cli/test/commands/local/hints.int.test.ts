@@ -168,6 +168,7 @@ it('says why each rule misses an event, in the terminal, the console, `history` 
 
 it('prints the hints and the denial without the console too', async () => {
   const { linesOf } = await setUp('--no-console')
+  expect(linesOf('Permissions')).toEqual([expect.stringContaining('are enforced')])
   expectHints(linesOf('hint'), MISTAKES)
   expect(linesOf('denied')).toEqual([expect.stringMatching(DENIAL)])
 })

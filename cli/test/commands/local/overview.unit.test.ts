@@ -19,4 +19,5 @@ it('overviewLines sets the Region for both versions of the AWS CLI, and warns ab
   }).join('\n')
   expect(lines).toMatch(/export .* AWS_REGION=eu-west-1 AWS_DEFAULT_REGION=eu-west-1 /)
   expect(lines).toMatch(/Version 1 .*--endpoint-url/)
+  expect(lines).toMatch(/Permissions are not checked.*--iam/)
 })
