@@ -6,14 +6,18 @@ import { type Outcome, readOrder, saveOutcome } from './outcome.js'
 const outbox = Outbox.fromEnvironment()
 const MAX_AGE = 2 * 3_600_000
 
-export const handler = createConsumer(booking, {
-  OrderPacked: async (event) => {
-    const order = await outbox.transact((tx) => readOrder(tx, event.aggregateId), { attempts: 5 })
-    if (order.outcome) return
-    const outcome = await bookOrGiveUp(event)
-    await outbox.transact((tx) => saveOutcome(tx, event.aggregateId, outcome), { attempts: 5 })
+export const handler = createConsumer(
+  booking,
+  {
+    OrderPacked: async (event) => {
+      const order = await outbox.transact((tx) => readOrder(tx, event.aggregateId), { attempts: 5 })
+      if (order.outcome) return
+      const outcome = await bookOrGiveUp(event)
+      await outbox.transact((tx) => saveOutcome(tx, event.aggregateId, outcome), { attempts: 5 })
+    },
   },
-})
+  { onReplay: 'ignore' },
+)
 
 async function bookOrGiveUp(event: ConsumedEvent): Promise<Outcome> {
   if (Date.now() - Date.parse(event.occurredAt) > MAX_AGE) return 'cancelled'
