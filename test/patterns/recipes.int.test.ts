@@ -69,6 +69,32 @@ describe('a fan-out that mails a list', () => {
     120_000 + MEMBERS * 1_000,
   )
 
+  it('sends no more of a stopped issue, and sends its correction once to each member', async () => {
+    const ids = ['a-early', 'b-retried', 'c-dead']
+    for (const id of ids) await subscribe('typo', id)
+    const failures = [
+      provider.fail('newsletters', { only: 'b-retried' }),
+      provider.fail('newsletters', { only: 'c-dead', status: 422 }),
+    ]
+    await callWriter('startMailing', 'typo', '1', 'Agust', 'Hello')
+    for (let request = 0; request < 2; request++) await callWriter('stopMailing', 'typo', '1')
+    await callWriter('startMailing', 'typo', '2', 'August', 'Hello')
+    await weekend.endAfter('1s', ...failures)
+    await weekend.redrive('Newsletter')
+    expect(recipientsOf('Agust')).toEqual([addressOf('a-early')])
+    expect(recipientsOf('August')).toEqual(ids.map(addressOf))
+  })
+
+  it("refuses to use an issue's ID for another mailing, and to stop an unknown issue", async () => {
+    const errorOf = async (name: string, ...args: string[]): Promise<string> =>
+      JSON.stringify(await cloud.invoke('Shop/Writers', { name, args }))
+    await callWriter('startMailing', 'empty', '1', 'March', 'Helo')
+    expect(await errorOf('startMailing', 'empty', '1', 'March', 'Hello')).toContain('another subject or text')
+    await callWriter('stopMailing', 'empty', '1')
+    expect(await errorOf('startMailing', 'empty', '1', 'March', 'Helo')).toContain('was stopped')
+    expect(await errorOf('stopMailing', 'empty', '2')).toContain('no such issue')
+  })
+
   it('mails a list in which one member has an empty ID', async () => {
     for (const id of ['', 'next']) await subscribe('imported', id)
     await callWriter('startMailing', 'imported', '1', 'April', 'Hello')
@@ -230,7 +256,7 @@ it('a bulk import that goes on after three days keeps a price that has changed s
   const outbox = new Outbox({ client: db, clock: cloud.clock, source: 'shop.orders', tableName })
   const products = Array.from({ length: 42 }, (_, index) => ({ sku: `p${index}`, cents: 100 }))
   const withTypo = products.with(41, { sku: 'p41', cents: Number.NaN })
-  await expect(importProducts(outbox, 'spring', withTypo)).rejects.toMatchObject({ code: 'INVALID_EVENT' })
+  await expect(importProducts(outbox, 'spring', withTypo)).rejects.toThrow('"p41"')
   await weekend.put({ pk: 'PRODUCT#p0', sk: 'PRODUCT', version: 2, cents: 90 }, OUTBOX_TABLE)
   await cloud.clock.skip('3d')
 

@@ -82,10 +82,10 @@ async function putItem(kind: string, id: string, fields: object, table = TableNa
 }
 
 describe('a bulk import', () => {
-  it('goes on after a failure, and saves each product and its event once', async () => {
+  it('names an invalid product, goes on after its correction, and saves each product and its event once', async () => {
     const products = Array.from({ length: 90 }, (_, index) => ({ sku: `p${index}`, cents: index }))
     const withTypo = products.with(50, { sku: 'p50', cents: 'fifty' as never })
-    await expect(importProducts(outbox, 'spring', withTypo)).rejects.toMatchObject({ code: 'INVALID_EVENT' })
+    await expect(importProducts(outbox, 'spring', withTypo)).rejects.toThrow(/"p50".*data\.cents/)
     expect(await itemsOf(cloud, 'Shop', 'PRODUCT')).toHaveLength(40)
 
     await importProducts(outbox, 'spring', products)
@@ -101,6 +101,7 @@ describe('a bulk import', () => {
     })
     await expect(importProducts(outbox, 'autumn', changed)).rejects.toMatchObject({
       code: 'CONDITION_FAILED',
+      details: { item: { pk: 'PRODUCT#mug' } },
     })
   })
 })
@@ -154,6 +155,26 @@ describe('a backfill', () => {
     await backfill()
     expect((await listPublished('OrderBackfilled')).filter((id) => ids.includes(id))).toEqual(ids)
   })
+
+  it.each([
+    ['corrected', { total: 6 }, ['corrected']],
+    ['left-out', { total: '6', backfillId: 'list' }, []],
+  ])(
+    'names an order that does not fit the schema, and goes on once it is %s',
+    async (id, fields, published) => {
+      const others = [1, 2, 3].map((number) => `${id}-${number}`)
+      for (const other of others) await putItem('ORDER', other, { total: 6 })
+      await putItem('ORDER', id, { total: '6' })
+      const error = await backfill().catch(String)
+
+      await putItem('ORDER', id, fields)
+      await backfill()
+      expect(error).toContain(`{"pk":"ORDER#${id}","sk":"ORDER"}`)
+      expect(error).toContain('data.total')
+      const backfilled = await listPublished('OrderBackfilled')
+      expect(backfilled.filter((one) => one.startsWith(id))).toEqual([...published, ...others])
+    },
+  )
 
   it('keeps a payment that overtakes the backfill, and still gets the total', async () => {
     const events = [

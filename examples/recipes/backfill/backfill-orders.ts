@@ -19,7 +19,10 @@ export async function backfillOrders(backfill: Backfill): Promise<void> {
     ExpressionAttributeValues: { ':sk': 'ORDER', ':id': backfill.backfillId },
   })
   for await (const { Items = [] } of paginateScan({ client: backfill.db }, scan))
-    for (const { pk } of Items) await backfillOrder(backfill, pk.slice('ORDER#'.length))
+    for (const { pk, sk } of Items)
+      await backfillOrder(backfill, pk.slice('ORDER#'.length)).catch((cause) => {
+        throw new Error(`The backfill stopped at ${JSON.stringify({ pk, sk })}: ${cause}`, { cause })
+      })
 }
 
 async function backfillOrder({ outbox, db, TableName, backfillId }: Backfill, id: string): Promise<void> {

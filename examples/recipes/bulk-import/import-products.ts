@@ -1,4 +1,4 @@
-import { defineEvent, type Outbox } from 'serverless-outbox'
+import { defineEvent, type Outbox, type OutboxEvent } from 'serverless-outbox'
 import * as z from 'zod'
 
 const productImported = defineEvent('ProductImported', {
@@ -26,10 +26,18 @@ export async function importProducts(outbox: Outbox, importId: string, products:
             Item: { pk: `PRODUCT#${sku}`, sk: 'PRODUCT', version: 1, cents },
             ConditionExpression: 'attribute_not_exists(pk)',
           })
-          tx.publish(productImported.create({ aggregateId: sku, aggregateVersion: 1, data: { cents } }))
+          tx.publish(createEvent({ sku, cents }))
         }
       },
       { idempotency: { key, input: part, ttlSeconds: 30 * 86_400 } },
     )
+  }
+}
+
+function createEvent({ sku, cents }: Product): OutboxEvent {
+  try {
+    return productImported.create({ aggregateId: sku, aggregateVersion: 1, data: { cents } })
+  } catch (cause) {
+    throw new Error(`The import stopped at the product ${JSON.stringify(sku)}: ${cause}`, { cause })
   }
 }

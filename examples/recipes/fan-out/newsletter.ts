@@ -1,6 +1,6 @@
 import { createConsumer, PermanentError } from 'serverless-outbox'
 import { newsletter } from './definitions.js'
-import { readItem } from './table.js'
+import { type Issue, readItem } from './table.js'
 
 const { EMAIL_URL, EMAIL_API_KEY } = process.env
 if (!EMAIL_URL || !EMAIL_API_KEY) throw new Error('Set EMAIL_URL and EMAIL_API_KEY on this function')
@@ -9,8 +9,9 @@ export const handler = createConsumer(
   newsletter,
   {
     NewsletterRequested: async ({ eventId, data: { issueId, key } }) => {
-      const issue = await readItem<{ subject: string; text: string }>({ pk: key.pk, sk: `ISSUE#${issueId}` })
+      const issue = await readItem<Issue>({ pk: key.pk, sk: `ISSUE#${issueId}` })
       if (!issue) throw new Error('The issue is not in ITEMS_TABLE')
+      if (issue.stopped) return
       const member = await readItem<{ email: string }>(key)
       if (!member) return // they have unsubscribed since their page was read
 

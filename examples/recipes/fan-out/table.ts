@@ -2,6 +2,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 
 export type Key = { pk: string; sk: string }
+export type Issue = { subject: string; text: string; stopped?: boolean }
 
 export const TableName = process.env['ITEMS_TABLE']
 if (!TableName) throw new Error('Set ITEMS_TABLE on this function')

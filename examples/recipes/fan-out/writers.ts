@@ -1,6 +1,6 @@
 import { Outbox } from 'serverless-outbox'
 import { folderPageRequested, mailingPageRequested, noteCheckRequested } from './definitions.js'
-import { TableName } from './table.js'
+import { type Issue, TableName } from './table.js'
 
 const outbox = Outbox.fromEnvironment()
 
@@ -13,9 +13,24 @@ export async function startMailing(
   const Key = { pk: `LIST#${listId}`, sk: `ISSUE#${issueId}` }
   await outbox.transact(
     async (tx) => {
-      if (await tx.get({ TableName, Key })) return // a repeated request must not start a second mailing
+      const issue = await tx.get<Issue>({ TableName, Key })
+      if (issue?.stopped) throw new Error('This issue was stopped: use a new ID')
+      if (issue?.subject === subject && issue.text === text) return // a repeated request
+      if (issue) throw new Error('This issue was started with another subject or text: use a new ID')
       tx.put({ TableName, Item: { subject, text, ...Key } })
       tx.publish(mailingPageRequested.create({ aggregateId: listId, data: { issueId } }))
+    },
+    { attempts: 3 },
+  )
+}
+
+export async function stopMailing(listId: string, issueId: string): Promise<void> {
+  const Key = { pk: `LIST#${listId}`, sk: `ISSUE#${issueId}` }
+  await outbox.transact(
+    async (tx) => {
+      const issue = await tx.get<Issue>({ TableName, Key })
+      if (!issue) throw new Error('This list has no such issue: check both IDs')
+      tx.put({ TableName, Item: { ...issue, stopped: true } })
     },
     { attempts: 3 },
   )
