@@ -15,6 +15,7 @@ export function addSubscriptions(
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
     timeToLiveAttribute: 'expiresAt', // for the inboxes' records
+    pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
   })
   addPayments(outbox, subscriptions, charger)
   outbox.addConsumer(renewals, { handler: renewer, inbox: { table: subscriptions } })
