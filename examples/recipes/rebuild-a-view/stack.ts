@@ -9,6 +9,7 @@ export function addBalances(stack: Stack, outbox: TransactionalOutbox, handler: 
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
     timeToLiveAttribute: 'expiresAt',
+    pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
   })
   outbox.addConsumer(balances, { handler, inbox: { table } })
   table.grant(handler, 'dynamodb:UpdateItem')
