@@ -50,6 +50,11 @@ it('every peer dependency is optional', () => {
     expect(peerDependenciesMeta[name]).toEqual({ optional: true })
 })
 
+// npm refuses to install the package into an app whose own copy is outside the range, even if the peer is optional.
+it('json-schema-to-typescript may have any major version from 14 on', () => {
+  expect(peerDependencies['json-schema-to-typescript']).toBe('>=14')
+})
+
 it('vitest is a peer without a version range, because npm 10 crashes while resolving one', () => {
   expect(peerDependenciesMeta['vitest']).toEqual({ optional: true })
   expect(peerDependencies).not.toHaveProperty('vitest')

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { Hono, type MiddlewareHandler } from 'hono'
 import type { Outbox } from 'serverless-outbox'
 import { recordOutbox } from 'serverless-outbox/testing'
@@ -32,4 +33,10 @@ it('a transaction around `next` does not commit if the middleware rethrows the e
       }),
   )
   expect(result).toEqual({ status: 500, events: 0 })
+})
+
+it('the service takes its Lambda adapter from the package that the page installs, because Hono 5 has none', () => {
+  const service = readFileSync('examples/recipes/http/service.ts', 'utf8')
+  expect(service).toContain("import { handle } from '@hono/aws-lambda'")
+  expect(readFileSync('docs/recipes/http-service.md', 'utf8')).toContain('`npm install hono @hono/aws-lambda')
 })

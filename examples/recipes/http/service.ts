@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
+import { handle } from '@hono/aws-lambda'
 import type { APIGatewayProxyEventV2WithJWTAuthorizer } from 'aws-lambda'
 import { Hono } from 'hono'
-import { handle } from 'hono/aws-lambda'
 import { contextStorage, getContext } from 'hono/context-storage'
 import { defineEvent, isOutboxError, Outbox } from 'serverless-outbox'
 import { openTelemetry } from 'serverless-outbox/opentelemetry'
