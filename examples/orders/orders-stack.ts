@@ -34,7 +34,7 @@ export class OrdersStack extends Stack {
     const api = exampleFunction(this, 'OrdersApi', { entry: 'orders-api.ts' })
     outbox.grantWrite(api)
     outbox.table.grant(api, 'dynamodb:GetItem')
-    // Only callers with lambda:InvokeFunctionUrl, who sign their requests.
+    // Only callers with lambda:InvokeFunctionUrl and lambda:InvokeFunction, who sign their requests.
     const url = api.addFunctionUrl({ authType: FunctionUrlAuthType.AWS_IAM })
     // Buttons of the console that `outbox local` serves; AWS ignores them.
     const cfnUrl = url.node.defaultChild as CfnUrl
