@@ -1,0 +1,12 @@
+import { expect, it } from 'vitest'
+import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
+
+it('each table that a page creates has point-in-time recovery, so that the runbook can restore it', () => {
+  const tables = WRITTEN_PAGES.filter((page) => !/recipes\/|multi-region/.test(page)).flatMap((page) =>
+    codeBlocks(page)
+      .filter(({ code }) => /new Table(V2)?\(/.test(code))
+      .map(({ code }) => ({ page, code })),
+  )
+  expect(tables.map(({ page }) => page)).toContain('docs/guide/03-consume.md')
+  expect(tables.filter(({ code }) => !code.includes('pointInTimeRecoveryEnabled: true'))).toEqual([])
+})
