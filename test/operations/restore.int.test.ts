@@ -1,4 +1,4 @@
-// Restores a consumer's table and then the outbox's, in an app of three stacks. procedures.int.test.ts runs the `aws` commands.
+// Restores a consumer's table, the outbox's and an inbox's own, in an app of three stacks. procedures.int.test.ts runs the `aws` commands.
 
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
 import { Lambda } from '@aws-sdk/client-lambda'
@@ -10,10 +10,11 @@ import { signIn } from '../../cli/test/commands/set-up.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { sampleWith } from '../docs/stack-samples.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { AFTER_A_RESTORE } from './headings.js'
-import { copyTable, setUpApp } from './set-up-restore.js'
+import { restoreTable, setUpApp } from './set-up-restore.js'
 
 vi.setConfig({ testTimeout: 240_000 })
 useShortPolls()
@@ -46,16 +47,8 @@ async function place(...orders: number[]): Promise<void> {
   await cloud.clock.advance('10s')
 }
 
-async function restore(from: string, TableName: string): Promise<TableAttributesV2> {
-  await copyTable(documents, from, TableName)
-  const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_IMAGE' } as const
-  const { TableDescription: table } = await dynamodb.updateTable({ TableName, StreamSpecification })
-  const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' }
-  await dynamodb.updateTimeToLive({ TableName, TimeToLiveSpecification })
-  return { tableArn: table?.TableArn, tableStreamArn: table?.LatestStreamArn, grantIndexPermissions: true }
-}
-
 let inboxTable: TableAttributesV2 | undefined
+let outboxTable: TableAttributesV2 | undefined
 
 /** An order's number for each time that this consumer noted it in the table that it uses now. */
 async function readEffects(consumer: string): Promise<number[]> {
@@ -69,17 +62,17 @@ async function readEffects(consumer: string): Promise<number[]> {
 it("the runbook brings back what the restore of a consumer's table undid, and repeats no outside effect", async () => {
   const oldTable = cloud.physicalId('Shop/Shipments')
   const { commands = [] } = readRunbook().find(({ heading }) => heading === AFTER_A_RESTORE) ?? {}
-  const [recover = '', replay = '', resume = '', verify = '', ...others] = commands
-    .toSorted()
-    .map((command) =>
-      command
-        .replace(/^outbox | --stack <stack>/g, '')
-        .replace('<table>', oldTable)
-        .replace('<time>', '1d'),
-    )
-  expect(others).toEqual([])
+  const [recover = '', , replay = '', resume = '', , verify = ''] = commands.toSorted().map((command) =>
+    command
+      .replace(/^outbox | --stack <stack>/g, '')
+      .replace('<table>', oldTable)
+      .replace('<time>', '1d')
+      .replace('<end>', '1s'),
+  )
+  // test/docs/procedures runs the other two commands, which are for a handler that publishes.
+  expect(commands).toHaveLength(6)
   await place(1, 2)
-  inboxTable = await restore(oldTable, 'Shipments2')
+  inboxTable = await restoreTable(documents, oldTable, 'Shipments2')
   await place(3, 4, 5)
   await run('pause --consumer Shipping')
   await cloud.deploy(synth({ inboxTable }))
@@ -105,7 +98,8 @@ it("the runbook brings back what the restore of a consumer's table undid, and re
 it("the outbox's restored table deploys in the runbook's order, and sends no event that the restore undid", async () => {
   const oldTable = cloud.physicalId('Shop/Outbox/Table')
   await run('pause')
-  const version = { inboxTable, outboxTable: await restore(oldTable, 'Orders2') }
+  outboxTable = await restoreTable(documents, oldTable, 'Orders2')
+  const version = { inboxTable, outboxTable }
   await place(6)
   const assembly = synth(version)
   await expect(cloud.deploy(assembly)).rejects.toThrow(/export/i)
@@ -120,4 +114,27 @@ it("the outbox's restored table deploys in the runbook's order, and sends no eve
   const warning = /If you restored .* don't recover these events/
   expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover --from`))
   expect(await run(`recover --from ${oldTable} --dry-run`)).toMatch(warning)
+})
+
+it("a consumer's own inbox is restored with the runbook's sample, and `recover` names `inbox.keys` without it", async () => {
+  const oldTable = cloud.physicalId('Shop/Outbox/Notify/Inbox')
+  const table = await restoreTable(documents, oldTable, 'Notified2')
+  await place(8)
+  await run('pause --consumer Notify')
+  await place(9)
+  const code = sampleWith('docs/operations.md', "keys: { partitionKey: 'pk' }")
+  const recover = `recover Notify --from inbox:${oldTable}/Notify`
+
+  await cloud.deploy(
+    synth({ inboxTable, outboxTable, ownInbox: { table, code: code.replace(/, keys: .*? }/, '') } }),
+  )
+  expect(await run(recover, 1)).toContain("`inbox.keys` (pk and sk) don't match the key of table Notified2")
+
+  await cloud.deploy(synth({ inboxTable, outboxTable, ownInbox: { table, code } }))
+  await run(recover)
+  await run('resume --consumer Notify')
+  await run('replay --to Notify --aggregate Order/8')
+  await cloud.clock.advance('5m')
+  expect((await readEffects('Notify')).filter((order) => order > 7)).toEqual([8, 9])
+  expect(await run('status')).toMatch(/consumer Notify +0 waiting, 0 dead/)
 })

@@ -67,6 +67,14 @@ it('each procedure has the parts When, Steps, It worked when and Side effects', 
     ])
 })
 
+it('each procedure says whose stack to pass', () => {
+  const silent = sections.filter(
+    ({ chapter, text }) =>
+      chapter === 'Procedures' && text.includes('<stack>') && !text.includes('`<stack>` is '),
+  )
+  expect(silent.map(({ heading }) => heading)).toEqual([])
+})
+
 describe('the runbook', () => {
   const RESOURCE =
     /^(consumer )?([A-Z]\w*(Queue|Rule|Bus|Mapping|Logs|Schedule|Bucket)|Queue|Relay|Sweeper|Redrive|Table|Archive)( ARN)?$/

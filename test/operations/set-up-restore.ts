@@ -1,7 +1,12 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { CreateTableCommand, DescribeTableCommand } from '@aws-sdk/client-dynamodb'
+import {
+  CreateTableCommand,
+  DescribeTableCommand,
+  UpdateTableCommand,
+  UpdateTimeToLiveCommand,
+} from '@aws-sdk/client-dynamodb'
 import { type DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
@@ -11,15 +16,12 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect } from 'vitest'
 import { addFunction } from '../../cli/test/commands/set-up.js'
 import { type ConsumerSpec, definitionOf } from '../docs/procedures/definitions.js'
+import { runSample } from '../docs/stack-samples.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
 import type { Stubs } from './aws-cli.js'
 
 /** Like a restore, this copies the keys, indexes and items, but not the stream or the TTL setting. */
-export async function copyTable(
-  documents: DynamoDBDocumentClient,
-  from: string,
-  TableName: string,
-): Promise<void> {
+async function copyTable(documents: DynamoDBDocumentClient, from: string, TableName: string): Promise<void> {
   const { Table: source } = await documents.send(new DescribeTableCommand({ TableName: from }))
   await documents.send(
     new CreateTableCommand({
@@ -36,6 +38,22 @@ export async function copyTable(
   )
   const { Items = [] } = await documents.send(new ScanCommand({ TableName: from }))
   for (const Item of Items) await documents.send(new PutCommand({ TableName, Item }))
+}
+
+/** Copies a table as it is now, and switches on the copy's stream and TTL. Returns what the app needs to import it. */
+export async function restoreTable(
+  documents: DynamoDBDocumentClient,
+  from: string,
+  TableName: string,
+): Promise<TableAttributesV2> {
+  await copyTable(documents, from, TableName)
+  const StreamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_IMAGE' } as const
+  const { TableDescription: table } = await documents.send(
+    new UpdateTableCommand({ TableName, StreamSpecification }),
+  )
+  const TimeToLiveSpecification = { Enabled: true, AttributeName: 'expiresAt' }
+  await documents.send(new UpdateTimeToLiveCommand({ TableName, TimeToLiveSpecification }))
+  return { tableArn: table?.TableArn, tableStreamArn: table?.LatestStreamArn, grantIndexPermissions: true }
 }
 
 /** The local cloud has no backups, and no API for a table's policy. These stubs check the commands' input, and copy the table. */
@@ -71,6 +89,8 @@ interface Version {
   /** The restored tables, which take the place of the app's own. */
   readonly outboxTable?: TableAttributesV2
   readonly inboxTable?: TableAttributesV2
+  /** The table that the consumer `Notify` made for itself, and the runbook's code that passes it. */
+  readonly ownInbox?: { readonly table: TableAttributesV2; readonly code: string }
   /** Whether `Ops` has a role with `grantPause`, which imports the relay's mapping. @default true */
   readonly grantsPause?: boolean
 }
@@ -80,6 +100,8 @@ const CONSUMERS: readonly ConsumerSpec[] = [
   { name: 'Mail', log: 'Mail', types: ['OrderPlaced'], effects: 'outside' },
 ]
 
+const NOTIFY: ConsumerSpec = { name: 'Notify', log: 'Notify', types: ['OrderPlaced'], effects: 'outside' }
+
 /** `Shop` has the outbox and its consumers, `Api` the writer, and `Ops` a pipeline's role. Returns a function that synthesises them. */
 export async function setUpApp(): Promise<(version: Version) => string> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-restore-'))
@@ -87,7 +109,7 @@ export async function setUpApp(): Promise<(version: Version) => string> {
   const code = join(folder, 'code')
   bundleFunction('test/docs/procedures/functions.ts', code)
   let count = 0
-  return ({ outboxTable, inboxTable, grantsPause = true }) => {
+  return ({ outboxTable, inboxTable, ownInbox, grantsPause = true }) => {
     const outdir = join(folder, String(++count))
     const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
     const shop = new Stack(app, 'Shop')
@@ -107,13 +129,21 @@ export async function setUpApp(): Promise<(version: Version) => string> {
           sortKey: { name: 'sk', type: AttributeType.STRING },
           timeToLiveAttribute: 'expiresAt',
         })
-    for (const spec of CONSUMERS) {
+    const handlerOf = (spec: ConsumerSpec) => {
       const handler = addFunction(shop, `${spec.name}Handler`, code, Duration.seconds(30))
       handler.addEnvironment('SPEC', JSON.stringify(spec)).addEnvironment('SCHEMA_VERSION', '1')
       table.grant(handler, 'dynamodb:UpdateItem')
-      const inbox = { table, ...(inboxTable && { tableHas: { timeToLive: true } }) }
-      outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), { handler, inbox })
+      return handler.addEnvironment('LOG_TABLE', table.tableName)
     }
+    const inbox = { table, ...(inboxTable && { tableHas: { timeToLive: true } }) }
+    for (const spec of CONSUMERS)
+      outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), { handler: handlerOf(spec), inbox })
+    runSample(shop, ownInbox?.code ?? 'outbox.addConsumer(mail, { handler: mailFunction })', {
+      outbox,
+      mail: definitionOf(NOTIFY),
+      mailFunction: handlerOf(NOTIFY),
+      table: ownInbox && TableV2.fromTableAttributes(shop, 'Notified', ownInbox.table),
+    })
     const writer = addFunction(new Stack(app, 'Api'), 'Writer', code, Duration.seconds(30))
     outbox.grantReadWrite(writer.addEnvironment('SCHEMA_VERSION', '1'))
     const pipeline = addFunction(new Stack(app, 'Ops'), 'Pipeline')

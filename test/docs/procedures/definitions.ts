@@ -6,19 +6,22 @@ export interface ConsumerSpec {
   readonly types: readonly string[]
   /** Types that it has handled, and no longer subscribes to. */
   readonly formerTypes?: readonly string[]
+  /** Of its events, if another service publishes them. */
+  readonly source?: string
   readonly order?: 'fromFirst'
   /** @default 'transaction' */
   readonly effects?: 'outside'
   /** It returns for the events that occurred from this time on. Milliseconds since the epoch. */
   readonly until?: number
+  /** For which events it publishes a `StockReserved`. That event's `aggregateId` is the ID of its cause. */
+  readonly publishes?: 'always' | 'unless replayed'
   /** Where it notes its effects. This stays when its name changes. */
   readonly log: string
 }
 
 /** The writer places an order, or registers a customer. */
 export type Request =
-  | { readonly order: number; readonly remindAt?: number }
-  | { readonly customer: string; readonly rejectedUntil?: number }
+  { readonly order: number; readonly remindAt?: number } | ({ readonly customer: string } & Timing)
 
 /** What the writer has committed. */
 export interface Written {
@@ -27,12 +30,20 @@ export interface Written {
   readonly aggregateId: string
 }
 
+/** Each is in milliseconds since the epoch. */
+interface Timing {
+  /** Until this time, handlers make the event a dead letter. */
+  readonly rejectedUntil?: number
+  /** Until this time, handlers fail, and the event is retried. */
+  readonly failsUntil?: number
+  /** A handler that publishes schedules its event for this time. */
+  readonly answerAt?: number
+}
+
 /** Version 1 of an event has a `total`, and version 2 has `cents`. */
-export interface Data {
+export interface Data extends Timing {
   readonly total?: number
   readonly cents?: number
-  /** Handlers reject the event until this time. Milliseconds since the epoch. */
-  readonly rejectedUntil?: number
 }
 
 const schema = {
@@ -40,21 +51,25 @@ const schema = {
 } as const
 
 /** Reminders are scheduled, so they are no part of an order's versions. */
-export function eventOf(type: string, version = 1) {
+export function eventOf(type: string, version = 1, source?: string) {
   const upcast = (data: unknown): Data => {
     const { total = 0, ...rest } = data as Data
     return { ...rest, cents: total * 100 }
   }
   return defineEvent(type, {
     version,
-    aggregateType: /^(Order|Customer)/.exec(type)?.[0] ?? 'Reminder',
+    source,
+    aggregateType: /^(Order|Customer|Stock)/.exec(type)?.[0] ?? 'Reminder',
     schema,
     ...(version > 1 && { upcast }),
   })
 }
 
-export function definitionOf({ name, types, order, effects }: ConsumerSpec, version = 1): ConsumerDefinition {
-  const events = types.map((type) => eventOf(type, version))
+export function definitionOf(
+  { name, types, source, order, effects }: ConsumerSpec,
+  version = 1,
+): ConsumerDefinition {
+  const events = types.map((type) => eventOf(type, version, source))
   return effects === undefined
     ? defineConsumer(name, { events, effects: 'transaction', order })
     : defineConsumer(name, { events, effects })

@@ -1,23 +1,36 @@
-import { readFileSync } from 'node:fs'
+// The app that the procedures are followed on. `Shop` is the guide's stack, and `Team` has more consumers of its outbox.
+// `Stock` is a second service on the same bus. It answers the shop's events, and the shop consumes the answers.
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { App, Duration, Stack, Tags } from 'aws-cdk-lib'
-import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { AttributeType, type ITable, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { Code } from 'aws-cdk-lib/aws-lambda'
+import { Code, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { Bucket } from 'aws-cdk-lib/aws-s3'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { Construct } from 'constructs'
 import type { ConsumerDefinition } from 'serverless-outbox'
-import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { bundleFunction } from '../../support/cloud/bundle-function.js'
-import { shellLines } from '../../support/docs/shell.js'
 import { runSample, sampleWith } from '../stack-samples.js'
 import { type ConsumerSpec, definitionOf } from './definitions.js'
 
 export const DEPLOY = 'docs/guide/08-deploy.md'
+const CONSUME = 'docs/guide/03-consume.md'
+
+/** The shop's consumer of the stock service's events. It notes every event, so a second answer shows. */
+export const CONFIRM: ConsumerSpec = {
+  name: 'Confirm',
+  log: 'confirm',
+  types: ['StockReserved'],
+  source: 'stock',
+}
 
 /** What differs from one deployment to the next. */
 export interface Version {
@@ -31,18 +44,15 @@ export interface Version {
   readonly shipping: ConsumerSpec
   /** The consumers in the stack `Team`. */
   readonly others: readonly (ConsumerSpec & { readonly fifo?: true })[]
+  /** The consumer in the stack `Stock`. Without it, the app has only one service. */
+  readonly reservations?: ConsumerSpec
+  /** It takes the place of the table of the stock service's outbox. */
+  readonly stockTable?: TableAttributesV2
+  /** Wraps the shop's outbox in a construct, and gives it the table and the archive that it had. */
+  readonly moved?: { readonly table: TableAttributesV2; readonly bucketName: string }
   readonly tag?: string
   /** Whether the on-call role also has the grants for `erase`. */
   readonly mayErase?: true
-}
-
-/** The commands below a heading, up to the next one: those in blocks, and those in the text. */
-export function commandsIn(page: string, heading: string): string[] {
-  const sections = readFileSync(page, 'utf8').split(/^#+ /m)
-  const section = sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
-  return [...section.matchAll(/```sh\n([^`]+)```|`(npx [^`]+)`/g)]
-    .flatMap(([, block, inline = '']) => shellLines(block ?? inline))
-    .filter((line) => line.startsWith('npx '))
 }
 
 /** Bundles the functions, and returns the function that synthesises a version of the app. */
@@ -63,12 +73,13 @@ export async function setUpVersions(): Promise<(version: Version) => string> {
 }
 
 function addStacks(app: App, version: Version, code: string): void {
-  const { source, type, reminder, schemaVersion, shipping, others, tag, mayErase } = version
+  const { source, type, reminder, schemaVersion, shipping, others, reservations, moved, tag, mayErase } =
+    version
   const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
-  const shipments = new TableV2(shop, 'Shipments', {
-    partitionKey: { name: 'pk', type: AttributeType.STRING },
-    sortKey: { name: 'sk', type: AttributeType.STRING },
-    timeToLiveAttribute: 'expiresAt',
+  const eventBus = new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') })
+  const shipments = runSample<TableV2>(shop, `${sampleWith(CONSUME, 'new TableV2(')}return shipments`, {
+    AttributeType,
+    TableV2,
   })
   const functionIn = (stack: Stack, id: string, environment: Record<string, string>) =>
     handlerFunction(stack, id, {
@@ -76,42 +87,103 @@ function addStacks(app: App, version: Version, code: string): void {
       timeout: Duration.seconds(30),
       environment: { ...environment, SCHEMA_VERSION: String(schemaVersion) },
     })
-  const handlerOf = (stack: Stack, spec: ConsumerSpec) => {
-    const handler = functionIn(stack, `${spec.name}Function`, { SPEC: JSON.stringify(spec) })
-    shipments.grant(handler, 'dynamodb:UpdateItem')
+  const handlerOf = (stack: Stack, spec: ConsumerSpec, table: ITable = shipments) => {
+    const handler = functionIn(stack, `${spec.name}Function`, {
+      SPEC: JSON.stringify(spec),
+      LOG_TABLE: table.tableName,
+    })
+    table.grant(handler, 'dynamodb:UpdateItem')
     return handler
   }
-  // The local cloud gives out only the credentials of functions.
-  const onCallRole = handlerFunction(shop, 'OnCall').role as IRole
+  // The service that deploys last comes first in the code.
+  const stock = reservations && new Stack(app, 'Stock')
+  stock?.addStackDependency(shop)
+  if (stock)
+    addStockService(stock, { ...reservations, source }, { eventBus, handlerOf, table: version.stockTable })
+
+  const onCallRole = addOnCallRole(shop)
   const outbox = runGuide(shop, {
+    scope: moved ? new Construct(shop, 'Messaging') : shop,
     ordersFunction: functionIn(shop, 'Orders', { TYPE: type, REMINDER: reminder }),
     shippingFunction: handlerOf(shop, shipping),
     shipping: definitionOf(shipping),
     shipments,
     outboxProps: {
       source,
-      eventBus: new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') }),
-      sweeper: { interval: Duration.minutes(5) },
+      eventBus,
+      ...(moved && {
+        ...importedTable(shop, moved.table),
+        archive: Bucket.fromBucketName(shop, 'Archive', moved.bucketName),
+        keepArchiveFor: undefined,
+      }),
     },
   })
   outbox.grantOnCall(onCallRole)
-  for (const { fifo, ...spec } of others) {
-    const props = { scope: team, handler: handlerOf(team, spec), inbox: { table: shipments }, fifo }
-    outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), props)
-  }
+  const inbox = { table: shipments }
+  if (stock)
+    outbox.addConsumer<ConsumerDefinition>(definitionOf(CONFIRM), {
+      handler: handlerOf(shop, CONFIRM),
+      inbox,
+    })
+  for (const { fifo, ...spec } of others)
+    outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), {
+      scope: team,
+      handler: handlerOf(team, spec),
+      inbox,
+      fifo,
+    })
   if (mayErase) {
     const consumersIn = ({ node }: Stack) => node.findAll().filter((one) => one instanceof OutboxConsumer)
     for (const one of [outbox, ...consumersIn(shop)]) one.grantErase(onCallRole)
-    const policy = new ManagedPolicy(team, 'Erase', { roles: [onCallRole] })
-    for (const consumer of consumersIn(team)) consumer.grantErase(policy)
+    for (const stack of stock ? [team, stock] : [team]) {
+      const policy = new ManagedPolicy(stack, 'Erase', { roles: [onCallRole] })
+      for (const consumer of consumersIn(stack)) consumer.grantErase(policy)
+    }
   }
   if (tag !== undefined) Tags.of(outbox.relayMapping).add('commit', tag)
+}
+
+interface StockProps {
+  readonly eventBus: EventBus
+  readonly handlerOf: (stack: Stack, spec: ConsumerSpec, table: ITable) => LambdaFunction
+  readonly table?: TableAttributesV2
+}
+
+/** Like the checkout app's stock service, it keeps its items and its consumer's inbox in its outbox's table. */
+function addStockService(stack: Stack, spec: ConsumerSpec, { eventBus, handlerOf, table }: StockProps): void {
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: CONFIRM.source,
+    eventBus,
+    compact: true,
+    monitoring: { topic: new Topic(stack, 'Alarms'), alarms: 'recommended' },
+    verify: { hourly: true, memorySize: 512 },
+    retention: Duration.days(14),
+    archive: true,
+    sweeper: { interval: Duration.minutes(5) },
+    ...(table && importedTable(stack, table)),
+  })
+  outbox.grantOnCall(addOnCallRole(stack))
+  const handler = handlerOf(stack, spec, outbox.table)
+  const inbox = { table: outbox.table, ...(table && { tableHas: { timeToLive: true } }) }
+  outbox.addConsumer<ConsumerDefinition>(definitionOf(spec), { id: 'Reservations', handler, inbox })
+  outbox.grantReadWrite(handler)
+}
+
+/** The local cloud gives out only the credentials of functions. */
+function addOnCallRole(stack: Stack): IRole {
+  return handlerFunction(stack, 'OnCall').role as IRole
+}
+
+function importedTable(stack: Stack, attributes: TableAttributesV2) {
+  const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
+  return { table: TableV2.fromTableAttributes(stack, 'Table', attributes), tableHas }
 }
 
 /** Runs the guide's stack, with some more props. */
 function runGuide(stack: Stack, given: object): TransactionalOutbox {
   const code = sampleWith(DEPLOY, 'new TransactionalOutbox(')
-    .replace('archive: true,', '$& ...outboxProps,')
+    .replace('new TransactionalOutbox(this', 'new TransactionalOutbox(scope')
+    .replace(/keepArchiveFor: .*,/, '$& ...outboxProps,')
     .replace('handler: shippingFunction,', "$& id: 'Shipping',")
   return runSample(stack, `${code}return outbox`, given)
 }

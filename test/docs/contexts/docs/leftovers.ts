@@ -1,0 +1,3 @@
+export declare const TableName: string
+export declare const oldName: string
+export declare const newName: string

@@ -1,0 +1,117 @@
+// Reads a procedure from its page, and takes its steps on the running app.
+
+import { readFileSync } from 'node:fs'
+import { expect } from 'vitest'
+import { signIn } from '../../../cli/test/commands/set-up.js'
+import { runCli } from '../../support/cli/run-cli.js'
+import { shellLines, shellWords } from '../../support/docs/shell.js'
+import { cloud, deploy, version, write } from './running-app.js'
+import type { Version } from './set-up.js'
+
+function sectionOf(page: string, heading: string): string {
+  const sections = readFileSync(page, 'utf8').split(/^#+ /m)
+  return sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
+}
+
+/** The commands in blocks and in the text. The runbook leaves out `npx`. */
+function commandsOf(text: string): string[] {
+  return [...text.matchAll(/```sh\n([^`]+)```|`((?:npx|outbox) [^`]+)`/g)]
+    .flatMap(([, block, inline = '']) => shellLines(block ?? inline))
+    .map((line) => line.replace(/^outbox .*--stack /, 'npx $&'))
+    .filter((line) => line.startsWith('npx '))
+}
+
+/** The commands below a heading, up to the next one. */
+export function commandsIn(page: string, heading: string): string[] {
+  return commandsOf(sectionOf(page, heading))
+}
+
+/** Runs a command as the on-call role of its `--stack`, and answers every question with yes. */
+export async function attempt(command: string): Promise<{ code: number; printed: string }> {
+  await signIn(cloud, `${/--stack (\S+)/.exec(command)?.[1]}/OnCall`)
+  const words = [...shellWords(command).slice(2), '--endpoint-url', cloud.endpoint, '--region', cloud.region]
+  const result = await runCli(words, async () => 'y')
+  return { code: result.code, printed: `$ ${command}\n${result.out}${result.error}` }
+}
+
+/** The problems that `doctor` has printed, apart from the dead letters that wait before each procedure. */
+function unexpectedProblems(printed: string): string[] {
+  return printed.split('\n').filter((line) => line.startsWith('problem ') && !/dead.letter/.test(line))
+}
+
+/** @returns all that the command printed */
+export async function type(command: string, expectedCode = 0): Promise<string> {
+  const { code, printed } = await attempt(command)
+  if (command.includes(' doctor ') && expectedCode === 0) {
+    expect(printed).toMatch(/^ok /m)
+    expect(unexpectedProblems(printed), printed).toEqual([])
+  } else expect(code, printed).toBe(expectedCode)
+  // The shop's role may not look into a former table of the stock service.
+  const checked = printed.replace(/^unknown +left behind +Cannot check the former table Stock-.*/gm, '')
+  expect(checked).not.toMatch(/lack permission|not authorized|^unknown /m)
+  return printed
+}
+
+/** Redrives the dead letters of those consumers that have some. */
+export async function redriveAll(): Promise<void> {
+  const status = await type('npx outbox status --stack Shop')
+  for (const [, name] of status.matchAll(/^consumer (\w+) .* [1-9]\d* dead/gm))
+    await type(`npx outbox redrive --consumer ${name} --all --stack Shop`)
+}
+
+async function repeatUntil(command: string, wanted: RegExp): Promise<string> {
+  let printed = await type(command)
+  for (let tries = 0; tries < 10 && !wanted.test(printed); tries += 1) {
+    await cloud.clock.skip('2m')
+    printed = await type(command)
+  }
+  expect(printed).toMatch(wanted)
+  return printed
+}
+
+export interface Reading {
+  /** What each `cdk deploy` changes. The page's last one deploys all that remain. */
+  readonly changes?: readonly Partial<Version>[]
+  /** What the reader does by hand, before the commands of a step that has these words. */
+  readonly byHand?: Readonly<Record<string, (step: string) => unknown>>
+  /** Fills in a command's placeholders, or returns undefined if the command does not apply. */
+  readonly fill?: (command: string, step: string) => string | undefined
+  /** What a step that says "Wait until" or "Repeat" waits for in its last `outbox` command's output. */
+  readonly until?: RegExp
+}
+
+/**
+ * Takes the numbered steps below a heading, or runs its commands if it has none. Before each step that has a command, an
+ * order comes in, and its reminder falls due.
+ *
+ * @returns all that the commands printed
+ */
+export async function follow(page: string, heading: string, reading: Reading = {}): Promise<string> {
+  const { changes = [], byHand = {}, fill = (command) => command, until = /./ } = reading
+  const section = sectionOf(page, heading)
+  const steps = section.match(/^( *)\d+\. .*\n(?:(?:\1 +.*)?\n)*/gm) ?? [section]
+  expect(commandsOf(section)).not.toEqual([])
+  const lastDeployment = steps.findLast((step) => step.includes('npx cdk deploy'))
+  const remaining = [...changes]
+  let printed = ''
+  for (const step of steps) {
+    if (/few minutes/.test(step)) await cloud.clock.skip('3m')
+    for (const [words, act] of Object.entries(byHand)) if (step.includes(words)) await act(step)
+    const commands = commandsOf(step).flatMap((command) => fill(command, step) ?? [])
+    if (commands.length === 0) continue
+    await write(1_000)
+    await cloud.clock.advance('1m')
+    const awaited =
+      /Wait until|Repeat/.test(step) && commands.findLast((one) => one.startsWith('npx outbox '))
+    for (const command of commands) {
+      if (command === awaited) printed += await repeatUntil(command, until)
+      else if (command.startsWith('npx outbox ')) printed += await type(command)
+      else if (command.startsWith('npx cdk deploy') && remaining.length > 0)
+        await deploy(
+          Object.assign({}, ...remaining.splice(0, step === lastDeployment ? remaining.length : 1)),
+        )
+    }
+  }
+  expect(version).toMatchObject(Object.assign({}, ...changes))
+  return printed
+}
