@@ -185,6 +185,10 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     const withPaid = (one: ConsumerSpec) => ({ ...one, types: [...one.types, 'OrderPaid'] })
     const consumers = { shipping: withPaid(version.shipping), reservations: withPaid(version.reservations) }
     await follow(CHANGE, 'Add an event type', { changes: [consumers, { type: 'OrderPaid' }] })
+    await cloud.clock.advance('10s')
+    // The replay after the restore would hide a loss from the final count. Only orders have a number as their ID.
+    const wrong = await findWrongEffects(version.reservations)
+    expect(wrong.filter((line) => / of \d+,/.test(line))).toEqual([])
   })
 
   it('an event type is renamed while its events are scheduled', async () => {
