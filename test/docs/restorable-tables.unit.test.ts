@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { codeBlocks, WRITTEN_PAGES } from '../support/docs/pages.js'
 
 it('each table that a page creates has point-in-time recovery, so that the runbook can restore it', () => {
-  const tables = WRITTEN_PAGES.filter((page) => !/recipes\/|multi-region/.test(page)).flatMap((page) =>
+  const tables = WRITTEN_PAGES.flatMap((page) =>
     codeBlocks(page)
       .filter(({ code }) => /new Table(V2)?\(/.test(code))
       .map(({ code }) => ({ page, code })),
