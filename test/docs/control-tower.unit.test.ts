@@ -29,10 +29,10 @@ function refusedQueues(stack: Stack): string[] {
     .map(([id]) => id)
 }
 
-it('the aspect in docs/security.md makes every queue pass CT.SQS.PR.1', () => {
+it('the aspect in docs/keys-and-networks.md makes every queue pass CT.SQS.PR.1', () => {
   expect(refusedQueues(shop())).toContainEqual(expect.stringContaining('RelayFailureQueue'))
 
   const stack = shop()
-  runSample(stack, sampleWith('docs/security.md', 'redriveAllowPolicy'), { Aspects, CfnQueue })
+  runSample(stack, sampleWith('docs/keys-and-networks.md', 'redriveAllowPolicy'), { Aspects, CfnQueue })
   expect(refusedQueues(stack)).toEqual([])
 })
