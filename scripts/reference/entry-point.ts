@@ -59,7 +59,7 @@ export function withDeprecatedApart(entryPoints: readonly EntryPoint[]): EntryPo
     names: sections.flatMap(({ names }) => names.filter(isDeprecated)),
   }))
   const about =
-    'The [older form](../upgrading.md#older-consumers) of a consumer, without a definition. It keeps working, and so do the ' +
+    'The [older form](../older-consumers.md#the-older-form) of a consumer, without a definition. It keeps working, and so do the ' +
     'overloads of `createConsumer`, `recordConsumer` and `OutboxConsumer` that take these types.'
   return [...current, { name: 'Deprecated', page: 'deprecated.md', about, sections: filled(sections) }]
 }
