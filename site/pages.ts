@@ -63,7 +63,7 @@ const FOLDER_INDEXES: Readonly<Record<string, string>> = {
 
 /**
  * The guide, in the order of its file names. Then one group for each section of the list of pages, one for each
- * other folder in docs/, and one for the rest.
+ * other folder in docs/, and one for the rest. The list's last section is the appendix, which stays last.
  */
 export function groups(): [guide: SidebarGroup, ...rest: SidebarGroup[]] {
   const unlisted = new Set(listedPages().filter((path) => path !== 'README.md'))
@@ -84,7 +84,8 @@ export function groups(): [guide: SidebarGroup, ...rest: SidebarGroup[]] {
       text: section.slice(0, section.search(/$/m)),
       items: take(linkedFiles(section, 'docs')),
     }))
-  const rest = [...topics, ...folders, { text: 'More', items: take([...unlisted]) }]
+  const appendix = topics.splice(-1)
+  const rest = [...topics, ...folders, { text: 'More', items: take([...unlisted]) }, ...appendix]
   return [guide, ...rest.filter(({ items }) => items.length > 0)]
 }
 
