@@ -117,7 +117,8 @@ async function repairAfterMove(): Promise<void> {
   for (const [, QueueUrl] of printed.matchAll(/purge-queue --queue-url ([^`\s]+)/g))
     await sqs.purgeQueue({ QueueUrl })
   for (const [, queue = ''] of printed.matchAll(/recover \S+ --from (Shop-\S+)/g)) {
-    const consumer = queue.includes('Confirm') ? 'Confirm' : version.shipping.name
+    // Confirm takes only the stock service's events, so the shop's bus does not lead to it.
+    const consumer = queue.includes('Confirm') ? 'Confirm --consumer-stack Shop' : version.shipping.name
     await type(`npx outbox recover ${consumer} --from ${queue} --stack Shop`)
   }
 }
