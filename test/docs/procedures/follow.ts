@@ -30,7 +30,12 @@ export function commandsIn(page: string, heading: string): string[] {
 export async function attempt(command: string): Promise<{ code: number; printed: string }> {
   await signIn(cloud, `${/--stack (\S+)/.exec(command)?.[1]}/OnCall`)
   const words = [...shellWords(command).slice(2), '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  const result = await runCli(words, async () => 'y')
+  let result = await runCli(words, async () => 'y')
+  // Every 15 minutes, the keeper hides the dead letters for a moment. A reader would then try again.
+  if (/someone else is reading/.test(result.out + result.error)) {
+    await cloud.clock.advance('10s')
+    result = await runCli(words, async () => 'y')
+  }
   return { code: result.code, printed: `$ ${command}\n${result.out}${result.error}` }
 }
 
