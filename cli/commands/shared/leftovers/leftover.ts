@@ -87,5 +87,5 @@ export function withRestoreWarning(text: string, { kind, inboxes }: Leftover): s
   if (kind === 'table')
     return `${start} these events, because the restore may have undone their changes: see docs/operations.md#restore-from-a-backup`
   if (inboxes === undefined || inboxes.former.tableName === inboxes.current.tableName) return text
-  return `${start} this inbox, unless it records outside effects such as emails. Replay the events instead: see docs/operations.md#repair-a-consumer-after-a-restore`
+  return `${start} this inbox, unless it records outside effects such as emails, or its handler decides by the restored data. Replay the events in all other cases: see docs/operations.md#repair-a-consumer-after-a-restore`
 }
