@@ -1,5 +1,7 @@
 // The sections of docs/operations.md that have commands. Each list is tested by one file, in one local cloud.
 
+export const NO_ALARM = 'No alarm fired'
+
 export const DELIVERY = [
   'Not sure? Start here',
   'oldest-pending-age',

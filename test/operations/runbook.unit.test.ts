@@ -9,6 +9,7 @@ import {
   CONSUMERS,
   DEAD_LETTERS,
   DELIVERY,
+  NO_ALARM,
   PROCEDURES,
   SERVICE_ALARMS,
   SERVICE_PROCEDURES,
@@ -30,6 +31,7 @@ const inlineCode = sections.flatMap(({ text }) =>
 )
 
 const tested: readonly string[] = [
+  NO_ALARM,
   ...DELIVERY,
   ...SWEEPS,
   ...DEAD_LETTERS,

@@ -99,11 +99,15 @@ function functionsOf({ cloud }: RunbookSetup): readonly string[] {
   return cloud.resources('AWS::Lambda::Function').map(({ ref }) => ref)
 }
 
-async function runCommand(
+/**
+ * Runs a command that need not be in a section.
+ * @param linesBefore how many lines of each function's log `aws logs tail` leaves out
+ */
+export async function runCommand(
   setup: RunbookSetup,
   command: string,
-  { names = {}, code = 0, stubs = {} }: StepOptions,
-  linesBefore: ReadonlyMap<string, number>,
+  { names = {}, code = 0, stubs = {} }: StepOptions = {},
+  linesBefore: ReadonlyMap<string, number> = new Map(),
 ): Promise<string> {
   const [typed = '', outputFile] = (await fillPlaceholders(setup, command, names)).split(' > ')
   const [program, ...words] = shellWords(typed).map(readIfFile)
