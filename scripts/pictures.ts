@@ -7,6 +7,8 @@ export async function drawPictures(): Promise<ReadonlyMap<string, string>> {
   const graphviz = await instance()
   const sources = {
     'docs/architecture.svg': await readFile('docs/architecture.dot', 'utf8'),
+    'docs/duplicate.svg': await readFile('docs/duplicate.dot', 'utf8'),
+    'docs/failing-event.svg': await readFile('docs/failing-event.dot', 'utf8'),
     'docs/row-states.svg': rowStates(),
   }
   return new Map(
