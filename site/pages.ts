@@ -10,12 +10,14 @@ export const read = (path: string): string => readFileSync(ROOT + path, 'utf8')
 const isMarkdown = (path: string): boolean => path.endsWith('.md')
 const routeOf = (path: string): string => `/${path.replace(/\.md$/, '')}`
 
+/** The README is also the home page, and would be found twice. Old upgrade steps would hide today's answers. */
+const NOT_SEARCHED: readonly string[] = ['README.md', 'docs/older-releases.md'].map(routeOf)
+
 export const repositoryPages: RspressPlugin = {
   name: 'repository-pages',
   addPages: pages,
-  // The README is also the home page. A search should find it only once.
   modifySearchIndexData: (all) => {
-    for (const page of all) if (page.routePath === '/README') page.frontmatter = { search: false }
+    for (const page of all) if (NOT_SEARCHED.includes(page.routePath)) page.frontmatter = { search: false }
   },
 }
 
@@ -77,16 +79,31 @@ export function groups(): [guide: SidebarGroup, ...rest: SidebarGroup[]] {
     unlisted.delete(index)
     return { ...itemOf(index), items: takeFolder(folder) }
   })
-  const topics = read('docs/README.md')
-    .split(/^## /m)
-    .slice(1)
-    .map((section) => ({
-      text: section.slice(0, section.search(/$/m)),
-      items: take(linkedFiles(section, 'docs')),
-    }))
-  const appendix = topics.splice(-1)
-  const rest = [...topics, ...folders, { text: 'More', items: take([...unlisted]) }, ...appendix]
+  const sections = read('docs/README.md').split(/^## /m).slice(1)
+  const last = sections.pop() ?? ''
+  for (const path of linkedFiles(last, 'docs')) unlisted.delete(path)
+  const topics = sections.map((section) => ({
+    text: headingOf(section),
+    items: take(linkedFiles(section, 'docs')),
+  }))
+  const rest = [...topics, ...folders, { text: 'More', items: take([...unlisted]) }, appendix(last)]
   return [guide, ...rest.filter(({ items }) => items.length > 0)]
+}
+
+const headingOf = (section: string): string => section.slice(0, section.search(/$/m))
+
+/**
+ * Names each page by the condition under which a reader needs it.
+ * @throws Error for an entry that is not written as `- <condition>: [<title>](<page>)`
+ */
+function appendix(section: string): SidebarGroup {
+  const items = (section.match(/^- .*/gm) ?? []).map((entry) => {
+    const [, condition, page] = /^- ([^[]+): \[.+\]\((.+\.md)\)$/.exec(entry) ?? []
+    if (condition === undefined)
+      throw new Error(`Expected "- <condition>: <link>" in the appendix of docs/README.md, got "${entry}"`)
+    return { text: condition, link: routeOf(`docs/${page}`) }
+  })
+  return { text: headingOf(section), items }
 }
 
 /** Shows the guide, and folds the rest. */
