@@ -17,7 +17,7 @@ function rulesWithTags(stack: Stack): LifecycleRule[] {
     .filter(({ TagFilters }) => TagFilters !== undefined)
 }
 
-it("the rules in docs/archive.md expire a rewritten object when the outbox's own bucket would", () => {
+it("the rules in docs/keys-and-networks.md expire a rewritten object when the outbox's own bucket would", () => {
   const source = 'shop.orders'
   const builtIn = new Stack(new App(), 'Shop')
   new TransactionalOutbox(builtIn, 'Outbox', { source, archive: true, keepArchiveFor: Duration.days(365) })
@@ -25,7 +25,7 @@ it("the rules in docs/archive.md expire a rewritten object when the outbox's own
   const stack = new Stack(new App(), 'Shop')
   const bucket = new Bucket(stack, 'Archive')
   const outbox = new TransactionalOutbox(stack, 'Outbox', { source, archive: bucket })
-  runSample(stack, sampleWith('docs/archive.md', 'addLifecycleRule'), { bucket, outbox })
+  runSample(stack, sampleWith('docs/keys-and-networks.md', 'addLifecycleRule'), { bucket, outbox })
 
   const expected = rulesWithTags(builtIn).map(({ TagFilters, ExpirationInDays }) => ({
     Prefix: archivePrefix(outbox.outboxName),

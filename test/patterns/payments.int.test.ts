@@ -1,5 +1,5 @@
-// The payment recipe, and the webhook and the version lock of docs/writing.md. Each case has its own aggregate, and all of
-// them live through one weekend.
+// The payment recipe, the webhook of docs/writing.md, and the version lock of docs/from-a-dual-write.md. Each case has its
+// own aggregate, and all of them live through one weekend.
 
 import { defineConsumer } from 'serverless-outbox'
 import { beforeAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -11,7 +11,8 @@ import { runSample, sampleWith } from '../docs/stack-samples.js'
 import { setUpBadWeekend } from './bad-weekend.js'
 import { addGuideStack, pageFunction } from './guide-stack.js'
 
-const sample = (text: string): string => sampleWith('docs/writing.md', text)
+const webhookSample = (text: string): string => sampleWith('docs/writing.md', text)
+const salesSample = (text: string): string => sampleWith('docs/from-a-dual-write.md', text)
 const PRELUDE = `
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
@@ -29,14 +30,19 @@ const weekend = await setUpBadWeekend((app, providerUrl) => {
   const writer = "export { renew } from '../../examples/recipes/payment/writer.js'"
   outbox.grantReadWrite(pageFunction(stack, 'Renewer', writer, 'renew'))
 
-  const webhookFunction = pageFunction(stack, 'Webhook', PRELUDE + sample('recordPayment'), 'recordPayment')
-  runSample(stack, sample('webhookFunction'), { outbox, webhookFunction })
+  const webhookFunction = pageFunction(
+    stack,
+    'Webhook',
+    PRELUDE + webhookSample('recordPayment'),
+    'recordPayment',
+  )
+  runSample(stack, webhookSample('webhookFunction'), { outbox, webhookFunction })
 
-  runSample(stack, sample('salesFunction'), {
+  runSample(stack, salesSample('salesFunction'), {
     outbox,
     salesTable: table,
     sales: defineConsumer('Sales', { events: [orderPlaced], effects: 'transaction' }),
-    salesFunction: pageFunction(stack, 'Seller', PRELUDE + sample('salesHandler'), 'salesHandler'),
+    salesFunction: pageFunction(stack, 'Seller', PRELUDE + salesSample('salesHandler'), 'salesHandler'),
   })
 })
 const { cloud, provider } = weekend

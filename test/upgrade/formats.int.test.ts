@@ -38,7 +38,7 @@ import {
   write,
 } from './set-up-formats.js'
 
-// docs/data-model.md lists what each format changes. Each format's recording comes from the code that introduced it.
+// docs/older-releases.md lists what each format changes. Each format's recording comes from the code that introduced it.
 // Today's code must work with all of them, and each release with today's.
 
 const engine = setUpFormats()

@@ -1,7 +1,2 @@
-import type { Bucket } from 'aws-cdk-lib/aws-s3'
-import type { TransactionalOutbox } from 'serverless-outbox/cdk'
-
 export { Duration } from 'aws-cdk-lib'
 export { TransactionalOutbox } from 'serverless-outbox/cdk'
-export declare const bucket: Bucket
-export declare const outbox: TransactionalOutbox

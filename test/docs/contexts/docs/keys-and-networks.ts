@@ -1,0 +1,6 @@
+import type { Bucket } from 'aws-cdk-lib/aws-s3'
+import type { TransactionalOutbox } from 'serverless-outbox/cdk'
+
+export { Duration } from 'aws-cdk-lib'
+export declare const bucket: Bucket
+export declare const outbox: TransactionalOutbox
