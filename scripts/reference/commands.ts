@@ -19,6 +19,28 @@ Without a stack, name the resources with \`--table\` and the flags after it:
 - Give the outbox's full name in \`--outbox\` or \`OUTBOX_NAME\`, because the archive and the history of replays are stored under it.
 - Without \`dynamodb:DescribeTable\`, the command cannot check the key names, and wrong ones make the outbox look empty.`
 
+const EXIT_CODES = `## Exit codes
+
+A command exits with 0 if it did what you asked, with 2 if a flag or a value is wrong, and with 130 if you press Ctrl-C twice. [Exit code 0 does not always mean that all is well](../cli.md#exit-codes).
+It exits with 1 if something failed, if it refused or stopped early, and in these cases:
+
+| command | also exits with 1 if |
+| --- | --- |
+| \`doctor\` | it finds a \`problem\`, such as a pause; a \`warning\` or a consumer's backlog does not count |
+| \`verify\` | an event is missing and was not resent, a consumer could not be checked, or other code took its messages |
+| \`list --consumer\` | it found no dead letter, but could not read the whole queue or bucket |
+| \`show\`, \`orphans\`, \`replay --event\` | it does not find the event |
+| \`redrive\` | an event that you named by ID is skipped or missing, or its copy in the DLQ could not be deleted |
+| \`redrive --consumer\`, \`drop\` | a selected event was skipped, is missing, may be hidden in SQS, or was sent out of order |
+| \`pause\`, \`resume\` | AWS does not report the new state of an event source mapping or schedule within five minutes |
+| \`replay\` | an event failed, even with \`--skip-failing\` |
+| \`recover\` | it could not bring everything back |
+| \`takeover\` | the Region in \`--from\` has no events to take over |
+| \`erase\` | its report says \`not reached\`: an event was not erased, or may still reach a handler |
+| \`archive cat\` | a line is invalid, unless you pass \`--skip-malformed\` |
+| \`contracts\` | a change is incompatible, or \`--check\` finds a file missing or out of date |
+| \`accept\` | a requirement did not pass, or the clean-up left a resource behind |`
+
 /** The page with each command's synopsis, description and flags, from the declarations that `--help` prints. */
 export async function commandsPage(): Promise<string> {
   const ignore = (): void => undefined
@@ -26,12 +48,13 @@ export async function commandsPage(): Promise<string> {
   const shared = withOperateOptions(new Command()).options
   return [
     '# Flags of the commands',
-    'This page lists what `--help` prints for each command. [Commands](../cli.md) has examples, exit codes and permissions.',
+    'This page lists what `--help` prints for each command. [Commands](../cli.md) has examples and permissions.',
     '## Which outbox',
     'All commands except `contracts`, `local` and `accept` take these flags. Usually you need only `--stack`.',
     table('flag', shared.map(flagRow)),
     WITHOUT_STACK,
     VALUES,
+    EXIT_CODES,
     ...leaves(program).flatMap((command) => [`## ${nameOf(command)}`, commandBlock(command, shared)]),
   ].join('\n\n')
 }

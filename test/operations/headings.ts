@@ -56,11 +56,16 @@ export const PROCEDURES = [
   'Redrive many dead letters',
   'Replay delivered events to one consumer',
   'Restore from a backup',
-  'Take over the rows of a lost Region',
   'Reconnect the stream',
   'Replace a deleted mapping',
   'Upgrade and roll back',
   'Remove an outbox',
+] as const
+
+/** These are tested with `PROCEDURES`, but are on pages of the appendix. */
+export const RARE_PROCEDURES = [
+  'Slow the outbox down after an outage',
+  'Take over the rows of a lost Region',
 ] as const
 
 export const AFTER_A_RESTORE = 'Repair a consumer after a restore'

@@ -16,7 +16,7 @@ import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { runAwsCli } from './aws-cli.js'
-import { PROCEDURES } from './headings.js'
+import { PROCEDURES, RARE_PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { restoreStubs } from './set-up-restore.js'
 import { testSections } from './test-sections.js'
@@ -62,7 +62,7 @@ const purgeRelayFailures = () =>
     cloud.physicalId('Shop/Outbox/RelayFailureQueue'),
   ])
 
-testSections(setup, PROCEDURES, {
+testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
   'Pause and resume delivery': async (step) => {
     await cloud.clock.advance('3m')
     expect(await step('outbox pause --stack <stack>')).toMatch(/The delivery of \S+ is paused/)
@@ -131,7 +131,10 @@ testSections(setup, PROCEDURES, {
     expect(await statusOf(young)).toBe('PUBLISHED')
     await cloud.clock.advance('14m')
     expect(await statusOf(givenUp)).toBe('PUBLISHED')
+    await purgeRelayFailures()
+  },
 
+  'Slow the outbox down after an outage': async (step) => {
     await step('aws lambda update-event-source-mapping --uuid <RelayMapping> --no-enabled')
     const swept = await writeOne('without the relay')
     await cloud.clock.advance('10m')

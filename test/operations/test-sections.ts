@@ -2,7 +2,7 @@ import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
 import type { CliResult } from '../support/cli/run-cli.js'
 import { runCli } from '../support/cli/run-cli.js'
-import { readRunbook } from '../support/docs/runbook.js'
+import { readRunbook, readSections } from '../support/docs/runbook.js'
 import { shellWords } from '../support/docs/shell.js'
 import { runAwsCli, type Stubs, tailLog } from './aws-cli.js'
 import type { RunbookSetup } from './set-up.js'
@@ -24,10 +24,13 @@ export type Step = (command: string, options?: StepOptions) => Promise<string>
 type FollowDoctor = (finding?: string) => Promise<string>
 type Scenario = (step: Step, followDoctor: FollowDoctor) => Promise<void>
 
+/** These pages have the procedures that few teams need. */
+const APPENDIX_PAGES = ['multi-region.md', 'rare-repairs.md']
+
 const DOCTOR = 'outbox doctor --stack <stack>'
 
 /**
- * Adds a test for each section of the runbook. Its scenario must run every command of that section, and no other.
+ * Adds a test for each of these sections of the runbook or the appendix. Its scenario must run every command of that section, and no other.
  * An alarm's scenario must also raise that alarm.
  * The tests share one cloud, and a last test checks that their fixes cleared every alarm.
  */
@@ -36,7 +39,7 @@ export function testSections<Heading extends string>(
   headings: readonly Heading[],
   scenarios: Readonly<Record<Heading, Scenario>>,
 ): void {
-  const sections = readRunbook()
+  const sections = [...readRunbook(), ...APPENDIX_PAGES.flatMap((name) => readSections(name))]
   for (const heading of headings)
     it(`the runbook's commands work as described: ${heading}`, async () => {
       const { commands = [], chapter = '' } = sections.find((section) => section.heading === heading) ?? {}

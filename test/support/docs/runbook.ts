@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { shellLines } from './shell.js'
 
-/** A heading of the runbook, with the text up to the next heading. */
+/** A heading of a page, with the text up to the next heading. */
 export interface Section {
   readonly heading: string
   /** The second-level heading above this section, or the section's heading if it is on that level. */
@@ -19,7 +19,12 @@ const MENTION = /^outbox [a-z]+$/
 
 /** The sections of docs/operations.md, in order. */
 export function readRunbook(): readonly Section[] {
-  const page = readFileSync(new URL('../../../docs/operations.md', import.meta.url), 'utf8')
+  return readSections('operations.md')
+}
+
+/** @param name a page in docs/ */
+export function readSections(name: string): readonly Section[] {
+  const page = readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8')
   let chapter = ''
   return page
     .split(/^(?=###? )/m)
