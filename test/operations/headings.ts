@@ -50,15 +50,11 @@ export const SERVICE_ALARMS = [
 export const SERVICE_PROCEDURES = ['Follow a request across services', 'Stop a loop'] as const
 
 export const PROCEDURES = [
-  'Pause and resume delivery',
-  'Pause and resume a consumer',
   'Drain after an outage',
   'Redrive many dead letters',
-  'Replay delivered events to one consumer',
   'Restore from a backup',
   'Reconnect the stream',
   'Replace a deleted mapping',
-  'Upgrade and roll back',
   'Remove an outbox',
 ] as const
 

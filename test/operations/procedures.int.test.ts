@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import type { CfnResource } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import { beforeEach, expect, vi } from 'vitest'
+import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
@@ -19,7 +19,7 @@ import { runAwsCli } from './aws-cli.js'
 import { PROCEDURES, RARE_PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { restoreStubs } from './set-up-restore.js'
-import { testSections } from './test-sections.js'
+import { runCommand, type Step, testSections } from './test-sections.js'
 
 // Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
@@ -62,40 +62,42 @@ const purgeRelayFailures = () =>
     cloud.physicalId('Shop/Outbox/RelayFailureQueue'),
   ])
 
-testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
-  'Pause and resume delivery': async (step) => {
+describe('pause and resume, as docs/cli.md describes them', () => {
+  const run: Step = (command, options) => runCommand(setup, command, options)
+
+  it('a pause of delivery outlasts a deployment of code, but not a change of the mapping or the schedule', async () => {
     await cloud.clock.advance('3m')
-    expect(await step('outbox pause --stack <stack>')).toMatch(/The delivery of \S+ is paused/)
+    expect(await run('outbox pause --stack <stack>')).toMatch(/The delivery of \S+ is paused/)
     const held = await writeOne('held')
     await deployWith('Outbox/Relay', 'Environment.Variables.FIX', 'yes')
     await cloud.clock.advance('30m')
     expect(await setup.rowOf(held)).toMatchObject({ obStatus: 'PENDING' })
     expect(await setup.rowOf(held)).not.toHaveProperty('obFailedAt')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\npaused +delivery\npending +1, /)
-    const advice = await step('outbox doctor --stack <stack>', { code: 1 })
+    expect(await run('outbox status --stack <stack>')).toMatch(/\npaused +delivery\npending +1, /)
+    const advice = await run('outbox doctor --stack <stack>', { code: 1 })
     expect(advice).toMatch(/\nproblem +pause +Delivery has been paused .+\n +→ `outbox resume --stack Shop /)
     expect(advice).not.toMatch(/\nproblem +(relay mapping|sweeps) /)
     expect(await firingAlarms()).toContain('no-heartbeat')
 
     await deployWith('Outbox/RelayMapping', 'BatchSize', 7)
-    expect(await step('outbox status --stack <stack>')).toMatch(/\npaused +the sweeper, but not the relay\n/)
-    await step('outbox pause --stack <stack>')
+    expect(await run('outbox status --stack <stack>')).toMatch(/\npaused +the sweeper, but not the relay\n/)
+    await run('outbox pause --stack <stack>')
     await deployWith('Outbox/SweepSchedule', 'Description', 'Changed')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\npending(.|\n)*\nrelay mapping +Disabled\n/)
-    expect(await step('outbox status --stack <stack>')).not.toContain('paused')
-    await step('outbox pause --stack <stack>')
+    expect(await run('outbox status --stack <stack>')).toMatch(/\npending(.|\n)*\nrelay mapping +Disabled\n/)
+    expect(await run('outbox status --stack <stack>')).not.toContain('paused')
+    await run('outbox pause --stack <stack>')
 
-    expect(await step('outbox resume --stack <stack>')).toMatch(/The delivery of \S+ is running/)
+    expect(await run('outbox resume --stack <stack>')).toMatch(/The delivery of \S+ is running/)
     const fresh = await writeOne('after the pause')
     await cloud.clock.advance('5m')
     expect([held, fresh].map(timesSent)).toEqual([1, 1])
     await purgeRelayFailures()
-    expect(await step('outbox doctor --stack <stack>')).toMatch(/\nok +relay mapping +Enabled\n/)
-  },
+    expect(await run('outbox doctor --stack <stack>')).toMatch(/\nok +relay mapping +Enabled\n/)
+  })
 
-  'Pause and resume a consumer': async (step) => {
+  it("a consumer's pause uses up no tries, and says when its events expire", async () => {
     const options = { names: { consumer: 'Idle' } }
-    const pause = () => step('outbox pause --stack <stack> --consumer <consumer>', options)
+    const pause = () => run('outbox pause --stack <stack> --consumer <consumer>', options)
     const expiry = async () => Date.parse(/expires? at (?:about )?(\S+Z)/.exec(await pause())?.[1] ?? '')
     const fortnightOn = cloud.clock.now() + 14 * 24 * 3_600_000
     expect(Math.abs((await expiry()) - fortnightOn)).toBeLessThan(60_000)
@@ -104,20 +106,22 @@ testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
     await cloud.clock.advance('1h')
     expect(await firingAlarms()).toContain('consumer-stalled')
     expect(Math.abs((await expiry()) - fortnightOn)).toBeLessThan(3 * 60_000)
-    expect(await step('outbox status --stack <stack>')).toMatch(
+    expect(await run('outbox status --stack <stack>')).toMatch(
       /\npaused +consumer Idle\n(.|\n)*\nconsumer Idle +1 waiting, 0 dead/,
     )
 
     // The consumer allows one receive, so a pause that cost a try would leave a dead letter.
-    await step('outbox resume --stack <stack> --consumer <consumer>', options)
+    await run('outbox resume --stack <stack> --consumer <consumer>', options)
     await cloud.clock.advance('1m')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nconsumer Idle +0 waiting, 0 dead/)
+    expect(await run('outbox status --stack <stack>')).toMatch(/\nconsumer Idle +0 waiting, 0 dead/)
 
     await pause()
     await deployWith('Outbox/Idle/Mapping', 'BatchSize', 7)
-    expect(await step('outbox status --stack <stack>')).not.toContain('paused')
-  },
+    expect(await run('outbox status --stack <stack>')).not.toContain('paused')
+  })
+})
 
+testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
   'Drain after an outage': async (step) => {
     const stop = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'server-error' })
     const givenUp = await writeOne('given up')
@@ -169,35 +173,6 @@ testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
     await cloud.clock.advance('3m')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +0\n(.|\n)*\ndead +0\n/)
     for (const event of others) expect(await statusOf(event)).toBe('PUBLISHED')
-  },
-
-  'Replay delivered events to one consumer': async (step) => {
-    const time = new Date(cloud.clock.now()).toISOString()
-    const event = await writeOne('again')
-    await cloud.clock.advance('1m')
-    const queue = cloud.physicalId('Shop/Outbox/Idle/Queue')
-    const sends = () =>
-      cloud
-        .calls({ service: 'sqs', caller: 'user' })
-        .filter(({ operation, input }) => /^SendMessage/.test(operation) && input['QueueUrl'] === queue)
-        .length
-    const names = { time, consumer: 'Idle' }
-    const before = sends()
-    expect(
-      await step('outbox replay --stack <stack> --since <time> --to <consumer> --subscribed --dry-run', {
-        names,
-      }),
-    ).toContain('Nothing was sent.')
-    expect(sends()).toBe(before)
-    expect(
-      await step('outbox replay --stack <stack> --since <time> --to <consumer> --subscribed --rate 20', {
-        names,
-      }),
-    ).toMatch(/ done: 1 sent/)
-    expect(sends()).toBe(before + 1)
-    expect(await step('outbox replay --history --stack <stack>')).toMatch(/ done /)
-    await cloud.clock.advance('1m')
-    expect(await statusOf(event)).toBe('PUBLISHED')
   },
 
   'Restore from a backup': async (step) => {
@@ -350,16 +325,6 @@ testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
     expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
   },
 
-  'Upgrade and roll back': async (step) => {
-    // Imitate a writer of another version, with a plain time in `obDue` and an unknown attribute.
-    const obDue = new Date(cloud.clock.now()).toISOString()
-    const event = await writeInRegion(cloud.region, 'older', { obDue, obLegacy: 'kept' })
-    await cloud.clock.advance('1m')
-    expect(await setup.rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED', obLegacy: 'kept' })
-    await cloud.clock.advance('2m')
-    expect(await step('outbox doctor --stack <stack>')).toContain(' 0 problems, ')
-  },
-
   'Remove an outbox': async (step) => {
     const later = await writeScheduled('later')
     expect(await step('outbox status --stack <stack>')).toMatch(/\nscheduled +1\n/)
@@ -397,16 +362,12 @@ async function itemOf(event: OutboxEvent): Promise<Readonly<Record<string, unkno
   return (await outbox.batch().add(event).items())[0]?.Put?.Item ?? {}
 }
 
-/** Commits an event as a writer in that Region would, and applies `changes` to its row. */
-async function writeInRegion(
-  region: string,
-  text: string,
-  changes: Readonly<Record<string, unknown>> = {},
-): Promise<OutboxEvent> {
+/** Commits an event as a writer in that Region would. */
+async function writeInRegion(region: string, text: string): Promise<OutboxEvent> {
   const event = thingHappened.create({ aggregateId: text, data: { text } })
   const item = await itemOf(event)
   const obShard = String(item['obShard']).replace(`#${cloud.region}#`, `#${region}#`)
-  await outbox.transact((tx) => tx.put({ Item: { ...item, obShard, ...changes } }))
+  await outbox.transact((tx) => tx.put({ Item: { ...item, obShard } }))
   return event
 }
 

@@ -40,6 +40,8 @@ const FAILURES = 'docs/guide/04-failures.md'
 const CHANGE = 'docs/guide/09-change.md'
 const OPERATE = 'docs/guide/10-operate.md'
 const LEFTOVERS = 'docs/leftovers.md'
+const REBUILD = 'docs/recipes/rebuild-a-view.md'
+const REPAIR = 'docs/recipes/repair.md'
 const RUNBOOK = 'docs/operations.md'
 
 const sqs = new SQS(cloud.clientConfig)
@@ -74,6 +76,12 @@ const drain = (name: string, change: Partial<Version>): Reading => ({
   byHand: { 'Redrive or drop': redriveAll },
   until: RegExp(`${name} +0 waiting, 0 dead, 0 undelivered`),
 })
+
+const addConsumer = (consumer: ConsumerSpec): Promise<string> =>
+  follow(CHANGE, 'Add a consumer', {
+    changes: [{ others: [...version.others, consumer] }],
+    fill: (command) => command.replace('Audit', consumer.name),
+  })
 
 /** Looks at two dead letters, drops the second, and redrives the first. */
 async function clearDeadLetters(
@@ -211,7 +219,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
   it("a new consumer gets the events that came before its queue's policy", async () => {
     const { others } = version
     const audit: ConsumerSpec = { name: 'Audit', log: 'audit', types: ['OrderPlaced'] }
-    const printed = await follow(CHANGE, 'Add a consumer', { changes: [{ others: [...others, audit] }] })
+    const printed = await addConsumer(audit)
     expect(printed).toMatch(/^[1-9]\d* events? sent, .* 0 kept/m)
     expect(printed).toMatch(/^Audit +\d+ handled, \d+ earlier$/m)
     await follow(CHANGE, 'Replace or remove a consumer', drain('Audit', { others }))
@@ -222,7 +230,12 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     const until = cloud.clock.now()
     const repair: ConsumerSpec = { name: 'Repair', log: 'repair', types: ['OrderPlaced'], until }
     await cloud.clock.skip('10m')
-    await follow(OPERATE, 'Correct past events', { changes: [{ others: [...others, repair] }] })
+    await addConsumer(repair)
+    // This handler finds all its items, so there is nothing to redrive or drop.
+    await follow(REPAIR, 'Run it', {
+      fill: (command) => (/ (redrive|drop) /.test(command) ? undefined : command),
+      until: /Repair +0 waiting, 0 dead/,
+    })
     await cloud.clock.advance('30s')
     expect(await findWrongEffects(repair, until - 2 * DAY)).toEqual([])
     const [, doctor = ''] = commandsIn(CHANGE, 'Remove an unwanted consumer')
@@ -356,8 +369,9 @@ describe('with a retry, a dead letter and reminders waiting', () => {
       types: ['OrderPlaced', 'OrderPaid'],
       order: 'fromFirst',
     }
-    await follow(OPERATE, 'Build a view from past events', {
-      changes: [{ others: [...version.others, view] }],
+    await addConsumer(view)
+    await follow(REBUILD, 'Replay the events', {
+      fill: (command) => command.replace('BalancesV2', view.name),
     })
   })
 
