@@ -4,6 +4,7 @@ import * as z from 'zod'
 const ofOrder = { version: 1, aggregateType: 'Order', schema: z.object({}) } as const
 
 export const orderPlaced = defineEvent('OrderPlaced', ofOrder)
+export const orderPaid = defineEvent('OrderPaid', ofOrder)
 const misspelt = defineEvent('orderPlaced', ofOrder)
 const ofAnotherSource = defineEvent('OrderPlaced', { ...ofOrder, source: 'shops' })
 

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { PurgeQueueCommand } from '@aws-sdk/client-sqs'
+import { PurgeQueueCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code } from 'aws-cdk-lib/aws-lambda'
@@ -15,7 +15,15 @@ import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { NO_ALARM } from './headings.js'
-import { audit, orderList, orderPlaced, shipping, wrongSource, wrongType } from './no-alarm-definitions.js'
+import {
+  audit,
+  orderList,
+  orderPaid,
+  orderPlaced,
+  shipping,
+  wrongSource,
+  wrongType,
+} from './no-alarm-definitions.js'
 import { setUpRunbook } from './set-up.js'
 import { runCommand, testSections } from './test-sections.js'
 
@@ -56,10 +64,10 @@ function placeOrder(aggregateId: string, more: { aggregateVersion?: number; avai
   })
 }
 
-/** The words in the first column of the section's table. */
+/** The words in the first column of the section's tables. */
 function quotedWords(): string[] {
   const { text = '' } = readRunbook().find(({ heading }) => heading === NO_ALARM) ?? {}
-  const [, ...cells] = text.match(/^\| [^|-][^|]*/gm) ?? []
+  const cells = text.match(/^\| (?!-|`history`)[^|]*/gm) ?? []
   return cells.flatMap((cell) => [...cell.matchAll(/`(.+?)`/g)].map(([, words = '']) => words))
 }
 
@@ -79,11 +87,20 @@ testSections(setup, [NO_ALARM], {
     await placeOrder('early', { aggregateVersion: 2 })
     for (const id of ['fine', 'denied', 'rejected']) await placeOrder(id)
     await setup.writeBroken('broken')
+    await placeOrder('paid', { aggregateVersion: 1 })
+    await outbox.transact((tx) =>
+      tx.publish(orderPaid.create({ aggregateId: 'paid', aggregateVersion: 2, data: {} })),
+    )
     await cloud.clock.advance('30s')
     expect(await history('Order/later')).toMatch(/the outbox +scheduled +for 2/)
     expect(await history('Thing/broken')).toMatch(/the outbox +dead /)
     expect(await history('Order/early')).toMatch(/OrderList +waiting +The event is held/)
+    expect(await history('Order/paid')).toMatch(/OrderList +ignored/)
     expect(await history('Order/rejected')).toMatch(/Shipping +dead +AddressRejected/)
+    await runCommand(setup, 'outbox drop --all --stack Shop')
+    await runCommand(setup, 'outbox drop --all --consumer Shipping --stack Shop')
+    expect(await history('Thing/broken')).toMatch(/the outbox +dropped +at .* by /)
+    expect(await history('Order/rejected')).toMatch(/Shipping +dropped +at .* by /)
 
     const fine = await history('Order/fine')
     expect(fine).toMatch(/WrongType +not meant for it/)
@@ -102,6 +119,10 @@ testSections(setup, [NO_ALARM], {
     await queues.send(new PurgeQueueCommand({ QueueUrl: cloud.physicalId('Shop/Outbox/Shipping/Queue') }))
     await cloud.clock.advance('2m')
     expect(await history('Order/denied')).toMatch(/Shipping +not handled .*Nothing is queued/)
+    const QueueUrl = cloud.physicalId('Shop/Outbox/Shipping/UndeliveredQueue')
+    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: '{}' }))
+    expect(await history('Order/denied')).toMatch(/Shipping +not handled .*The undelivered queue has/)
+    await queues.send(new PurgeQueueCommand({ QueueUrl }))
 
     setup.refuse('InternalFailure', 'refused')
     await setup.write('refused', 'accepted')
@@ -117,7 +138,5 @@ testSections(setup, [NO_ALARM], {
     cloud.faults.clear()
     await runCommand(setup, 'outbox resume --stack Shop')
     await placeOrder('early', { aggregateVersion: 1 })
-    for (const consumer of ['', ' --consumer Shipping'])
-      await runCommand(setup, `outbox drop --all${consumer} --stack Shop`)
   },
 })

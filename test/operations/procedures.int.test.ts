@@ -121,7 +121,7 @@ describe('pause and resume, as docs/cli.md describes them', () => {
   })
 })
 
-testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
+testSections(setup, [...RARE_PROCEDURES, ...PROCEDURES], {
   'Drain after an outage': async (step) => {
     const stop = cloud.faults.inject({ service: 'events', operation: 'PutEvents', kind: 'server-error' })
     const givenUp = await writeOne('given up')
@@ -254,11 +254,13 @@ testSections(setup, [...PROCEDURES, ...RARE_PROCEDURES], {
     await cloud.clock.advance('5m')
     expect(await statusOf(event)).toBe('PENDING')
     const names = { 'lost region': LOST_REGION }
-    expect(await step('outbox takeover --from <lost region> --stack <stack> --dry-run', { names })).toContain(
-      `Rows owned by ${LOST_REGION}: 1 pending (0 retrying), 0 scheduled, 0 dead`,
-    )
+    expect(
+      await step('outbox takeover --from <lost region> --region <region> --stack <stack> --dry-run', {
+        names,
+      }),
+    ).toContain(`Rows owned by ${LOST_REGION}: 1 pending (0 retrying), 0 scheduled, 0 dead`)
     const takeOver = (code: number) =>
-      step('outbox takeover --from <lost region> --stack <stack>', { names, code })
+      step('outbox takeover --from <lost region> --region <region> --stack <stack>', { names, code })
     // Stop the sweeper, or it could deliver the row before `status` shows it.
     const sweeper = { FunctionName: cloud.physicalId(SWEEPER) }
     await lambda.send(new PutFunctionConcurrencyCommand({ ...sweeper, ReservedConcurrentExecutions: 0 }))
