@@ -6,7 +6,9 @@ import { PurgeQueueCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code } from 'aws-cdk-lib/aws-lambda'
+import { PermanentError } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { recordConsumer } from 'serverless-outbox/testing'
 import { afterAll, beforeEach, expect, vi } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
@@ -64,6 +66,16 @@ function placeOrder(aggregateId: string, more: { aggregateVersion?: number; avai
   })
 }
 
+/** Follows "Reproduce a dead letter" in docs/testing.md. */
+async function expectToReproduce(eventId = ''): Promise<void> {
+  const shown = await runCommand(setup, `outbox show ${eventId} --consumer Shipping --json --stack Shop`)
+  const OrderPlaced = ({ aggregateId }: { aggregateId: string }) => {
+    throw new PermanentError(aggregateId)
+  }
+  const delivery = recordConsumer(shipping, { OrderPlaced }).deliver(JSON.parse(JSON.parse(shown).body))
+  await expect(delivery).rejects.toThrow('rejected')
+}
+
 /** The words in the first column of the section's tables. */
 function quotedWords(): string[] {
   const { text = '' } = readRunbook().find(({ heading }) => heading === NO_ALARM) ?? {}
@@ -97,6 +109,7 @@ testSections(setup, [NO_ALARM], {
     expect(await history('Order/early')).toMatch(/OrderList +waiting +The event is held/)
     expect(await history('Order/paid')).toMatch(/OrderList +ignored/)
     expect(await history('Order/rejected')).toMatch(/Shipping +dead +AddressRejected/)
+    await expectToReproduce(/OrderPlaced +(\S+)/.exec(await history('Order/rejected'))?.[1])
     await runCommand(setup, 'outbox drop --all --stack Shop')
     await runCommand(setup, 'outbox drop --all --consumer Shipping --stack Shop')
     expect(await history('Thing/broken')).toMatch(/the outbox +dropped +at .* by /)
