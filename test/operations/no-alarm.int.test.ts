@@ -15,6 +15,7 @@ import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { DAY } from '../../local/cloud/time/clock.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
+import { editRow } from '../support/cloud/rows.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import { NO_ALARM } from './headings.js'
 import {
@@ -136,6 +137,12 @@ testSections(setup, [NO_ALARM], {
     await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: '{}' }))
     expect(await history('Order/denied')).toMatch(/Shipping +not handled .*The undelivered queue has/)
     await queues.send(new PurgeQueueCommand({ QueueUrl }))
+
+    const edited = await setup.writeOne('edited')
+    await cloud.clock.advance('10s')
+    await editRow(setup, edited, { obStatus: 'SENT' })
+    expect(await history('Thing/edited')).toMatch(/the outbox +unknown +.*edited the row/)
+    await editRow(setup, edited, { obStatus: 'PUBLISHED' })
 
     setup.refuse('InternalFailure', 'refused')
     await setup.write('refused', 'accepted')
