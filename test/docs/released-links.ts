@@ -116,4 +116,5 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
   ],
   '0.9.0': [],
   '0.10.0': ['docs/recipes/fan-out.md'],
+  '0.11.0': [],
 }
