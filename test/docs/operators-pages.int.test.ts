@@ -22,8 +22,11 @@ const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
  */
 const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |recover |doctor --stack )/
 
-/** A stack without an outbox, and a missing event. These run in foreign-consumers.int.test.ts and verify.busy.int.test.ts. */
-const NEEDS_OTHER_STATE = / --stack Depot| drop \S+ --consumer \S+ --aggregate /
+/**
+ * A stack without an outbox, a missing event, and a handler's dead letter. These run in foreign-consumers.int.test.ts,
+ * verify.busy.int.test.ts and test/operations/no-alarm.int.test.ts.
+ */
+const NEEDS_OTHER_STATE = / --stack Depot| drop \S+ --consumer \S+ --aggregate | > letter\.json$/
 
 /** These pages need a different state. Their commands run in the tutorial's test, test/operations, test/recipes and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = [
