@@ -1,7 +1,7 @@
 import type { ExportDeclaration, SourceFile } from 'ts-morph'
 import { Node } from 'ts-morph'
+import type { Declaration, Declarations } from './declarations.js'
 import { hasTag } from './doc-comment.js'
-import type { Declaration, Declarations } from './public-api.js'
 
 export interface PublicName {
   readonly name: string

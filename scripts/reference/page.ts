@@ -1,7 +1,8 @@
 import { Node } from 'ts-morph'
+import type { Declaration } from './declarations.js'
 import { type DocComment, docComment } from './doc-comment.js'
 import type { EntryPoint, PublicName } from './entry-point.js'
-import type { Declaration, PublicApi } from './public-api.js'
+import type { PublicApi } from './public-api.js'
 import { type Member, memberName, type Shape, shapeOf } from './shape.js'
 import { signature, TypeText, UNNAMED } from './type-text.js'
 

@@ -1,15 +1,6 @@
-import { dirname, join } from 'node:path'
 import GithubSlugger from 'github-slugger'
-import {
-  type ClassDeclaration,
-  type FunctionDeclaration,
-  type InterfaceDeclaration,
-  Node,
-  Project,
-  type SourceFile,
-  type TypeAliasDeclaration,
-  type VariableDeclaration,
-} from 'ts-morph'
+import { Node, type SourceFile } from 'ts-morph'
+import { type Declaration, Declarations } from './declarations.js'
 import { type EntryPoint, readEntryPoint, withDeprecatedApart } from './entry-point.js'
 
 export interface Place {
@@ -65,42 +56,5 @@ export class PublicApi {
     const place = this.#places.get(declaration)
     if (place === undefined) throw new Error(`Expected '${declaration.getName()}' to be exported`)
     return place
-  }
-}
-
-export type Declaration =
-  ClassDeclaration | FunctionDeclaration | InterfaceDeclaration | TypeAliasDeclaration | VariableDeclaration
-
-/**
- * Finds a name's declaration by following imports. A type checker could do this too, but it would read a thousand files
- * and all of the CDK's types.
- */
-export class Declarations {
-  readonly #project = new Project({ skipAddingFilesFromTsConfig: true, skipFileDependencyResolution: true })
-
-  file(path: string): SourceFile {
-    return this.#project.addSourceFileAtPath(path)
-  }
-
-  /** Finds the declaration of `name` as seen from `file`. Undefined if it comes from a package or is built in. */
-  find(file: SourceFile, name: string): Declaration | undefined {
-    const own =
-      file.getInterface(name) ??
-      file.getTypeAlias(name) ??
-      file.getClass(name) ??
-      file.getFunction(name) ??
-      file.getVariableDeclaration(name)
-    if (own !== undefined) return own
-    for (const statement of [...file.getImportDeclarations(), ...file.getExportDeclarations()]) {
-      const specifier = statement.getModuleSpecifierValue()
-      if (specifier === undefined || !specifier.startsWith('.')) continue
-      const specifiers =
-        'getNamedImports' in statement ? statement.getNamedImports() : statement.getNamedExports()
-      const found = specifiers.find((each) => (each.getAliasNode()?.getText() ?? each.getName()) === name)
-      if (found === undefined) continue
-      const path = join(dirname(file.getFilePath()), specifier.replace(/\.js$/, '.ts'))
-      return this.find(this.file(path), found.getName())
-    }
-    return undefined
   }
 }

@@ -8,8 +8,9 @@ import {
   type PropertyDeclaration,
   type PropertySignature,
 } from 'ts-morph'
+import type { Declaration } from './declarations.js'
 import { currentOverloads } from './doc-comment.js'
-import type { Declaration, PublicApi } from './public-api.js'
+import type { PublicApi } from './public-api.js'
 import { type Member, memberName, shapeOf } from './shape.js'
 
 /** The placeholder for a type that users cannot import. */
