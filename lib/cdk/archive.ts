@@ -11,7 +11,13 @@ import { privateBucket } from './bucket.js'
 import { finalBusName, noOutboxReplay } from './bus.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { resourceOf } from './synth/resource-type.js'
-import { DAY, NO_MAXIMUM, seconds, validateDuration, validateEnvironment } from './synth/validation.js'
+import {
+  DAY_SECONDS,
+  NO_MAXIMUM,
+  seconds,
+  validateDuration,
+  validateEnvironment,
+} from './synth/validation.js'
 import { ONLY_OUTBOX_KEYS } from './table/access.js'
 
 /** Objects move to cheaper storage after this time. Replays read them soon after they are written, or hardly ever. */
@@ -147,8 +153,14 @@ export function validateEventArchive(
 /** S3 and EventBridge count whole days. EventBridge treats 0 as forever. */
 function validateDays(path: string, retention: Duration | undefined): string[] {
   if (retention === undefined) return []
-  const errors = validateDuration(path, retention, DAY, NO_MAXIMUM, 'leave it out to keep events forever')
-  if (errors.length > 0 || seconds(retention) % DAY === 0) return errors
+  const errors = validateDuration(
+    path,
+    retention,
+    DAY_SECONDS,
+    NO_MAXIMUM,
+    'leave it out to keep events forever',
+  )
+  if (errors.length > 0 || seconds(retention) % DAY_SECONDS === 0) return errors
   return [`Expected \`${path}\` to be whole days, got \`${seconds(retention)}\` seconds`]
 }
 

@@ -14,7 +14,7 @@ import { Construct, type IConstruct } from 'constructs'
 import { isPlainObject } from '../util/json.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { TaggedResource } from './synth/tagged-resource.js'
-import { DAY, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
+import { DAY_SECONDS, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
 
 /**
  * Settings of a custom event bus that the outbox creates.
@@ -221,7 +221,7 @@ function validateBusSettings(
         ]
       : validateCustomBusArn(scope, bus)
   if (bus.retention === undefined || bus.retention.isUnresolved()) return []
-  const days = seconds(bus.retention) / DAY
+  const days = seconds(bus.retention) / DAY_SECONDS
   return Number.isInteger(days) && days >= 1 && days <= MAX_RETENTION_DAYS
     ? []
     : [validationError('customEventBus.retention', `be 1 to ${MAX_RETENTION_DAYS} whole days`, days)]

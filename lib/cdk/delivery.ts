@@ -8,7 +8,7 @@ import { type Buses, classicBus, destinationArn, publishesToCustomBus } from './
 import { grantPublish } from './custom-bus.js'
 import type { CommonFunctionOptions } from './function.js'
 import { grantSendOnly } from './queue.js'
-import { DURATION, HOUR, type PropTypes, seconds, validateDuration } from './synth/validation.js'
+import { DURATION, HOUR_SECONDS, type PropTypes, seconds, validateDuration } from './synth/validation.js'
 import { grantTableKey, ONLY_OUTBOX_KEYS } from './table/access.js'
 import { type TableOptions, tableEnvironment } from './table/table.js'
 
@@ -50,7 +50,7 @@ export function validateRetry(retry: RetrySettings, giveUpAfter: Duration): stri
       'retry.backoffCap',
       retry.backoffCap,
       1,
-      Math.max(HOUR, seconds(giveUpAfter)),
+      Math.max(HOUR_SECONDS, seconds(giveUpAfter)),
       'at most `sweeper.giveUpAfter`, or an event would become a dead letter without a retry',
     ),
     ...validateDuration(

@@ -26,10 +26,10 @@ import { type FunctionProps, functionSettings, outboxFunction, validateFunction 
 import { encryptedQueue, grantSendOnly, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
 import { finalDuration, finalNumber, lazyNumber } from './synth/final-values.js'
 import {
-  DAY,
+  DAY_SECONDS,
   DURATION,
-  HOUR,
-  MINUTE,
+  HOUR_SECONDS,
+  MINUTE_SECONDS,
   type PropTypes,
   seconds,
   validateDuration,
@@ -143,7 +143,7 @@ export function validateRelay(relay: RelaySettings, strictOrder: boolean): strin
       'relay.maxBatchingWindow',
       relay.maxBatchingWindow,
       0,
-      Math.min(5 * MINUTE, Math.max(0, seconds(relay.maxRecordAge) - 1)),
+      Math.min(5 * MINUTE_SECONDS, Math.max(0, seconds(relay.maxRecordAge) - 1)),
       'less than `relay.maxRecordAge`, or records expire while the batch is collected',
     ),
     ...validateInteger('relay.parallelizationFactor', relay.parallelizationFactor, 1, 10),
@@ -156,7 +156,7 @@ export function validateRelay(relay: RelaySettings, strictOrder: boolean): strin
           ),
         ]
       : []),
-    ...validateDuration('relay.maxRecordAge', relay.maxRecordAge, MINUTE, 23 * HOUR),
+    ...validateDuration('relay.maxRecordAge', relay.maxRecordAge, MINUTE_SECONDS, 23 * HOUR_SECONDS),
     ...validateInteger(
       'relay.retryAttempts',
       relay.retryAttempts,
@@ -322,7 +322,7 @@ export function finalRelayProps(
 /** -1 means no limit, but a stream keeps its records for one day only. */
 function finalRecordAge(mapping: IConstruct): Duration | undefined {
   const age = finalNumber(mapping, 'maximumRecordAgeInSeconds')
-  return age === undefined ? undefined : Duration.seconds(age < 0 ? DAY : Math.min(age, DAY))
+  return age === undefined ? undefined : Duration.seconds(age < 0 ? DAY_SECONDS : Math.min(age, DAY_SECONDS))
 }
 
 /** Not part of `finalRelayProps`, because the default of `retryAttempts` is derived from its result. */

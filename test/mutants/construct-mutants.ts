@@ -12,7 +12,7 @@ export const CONSTRUCT_MUTANTS: readonly Mutant[] = [
   {
     without: 'a day of retries for a subscriber',
     file: 'lib/cdk/consumer/subscriber.ts',
-    text: 'MaxEventAgeInSeconds: DAY',
+    text: 'MaxEventAgeInSeconds: DAY_SECONDS',
     instead: 'MaxEventAgeInSeconds: 300',
     killedBy: 'test/cdk/consumer/subscriber.unit.test.ts',
   },

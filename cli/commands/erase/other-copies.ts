@@ -12,12 +12,14 @@ import { plural } from '../text.js'
 import { type Context, whyFailed } from './erasure.js'
 import { notChecked, type OtherCopy, type Remarks } from './finding.js'
 
-const HOUR = 3_600
-const DAY = 24 * HOUR
+const HOUR_SECONDS = 3_600
+const DAY_SECONDS = 24 * HOUR_SECONDS
 
 /** Rounds up, so that the answer is never too early. */
 function span(seconds: number): string {
-  return seconds > DAY ? plural(Math.ceil(seconds / DAY), 'day') : plural(Math.ceil(seconds / HOUR), 'hour')
+  return seconds > DAY_SECONDS
+    ? plural(Math.ceil(seconds / DAY_SECONDS), 'day')
+    : plural(Math.ceil(seconds / HOUR_SECONDS), 'hour')
 }
 
 function within(seconds: number): string {
@@ -46,12 +48,12 @@ export function listOtherCopies(
   found: readonly OtherCopy[],
 ): OtherCopy[] {
   return [
-    events("table's stream", within(DAY)),
-    events("table's point-in-time recovery", within(35 * DAY)),
+    events("table's stream", within(DAY_SECONDS)),
+    events("table's point-in-time recovery", within(35 * DAY_SECONDS)),
     events('backups, exports and S3 replicas', 'when you delete them'),
     events('buckets of a former archive, consumer or retry', 'when you delete them'),
     ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
-    events("redrive queue, bus's dead-letter queue", within(14 * DAY)),
+    events("redrive queue, bus's dead-letter queue", within(14 * DAY_SECONDS)),
     ...found,
     { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },
     { place: 'logs', holds: 'IDs', expires: "after each log group's retention" },
@@ -70,7 +72,7 @@ async function onBuses({ clients, outbox }: Context): Promise<OtherCopy[]> {
   const { classic, custom } = outboxBuses(outbox)
   const copies: OtherCopy[] = []
   const days = custom === undefined ? undefined : await (await clients.customBus()).retentionDays(custom)
-  if (days !== undefined) copies.push(events('custom event bus', within(days * DAY)))
+  if (days !== undefined) copies.push(events('custom event bus', within(days * DAY_SECONDS)))
   if (classic === undefined) return copies
   const pages = paginate('NextToken', (NextToken?: string) =>
     clients.events.send(new ListArchivesCommand({ EventSourceArn: classic, NextToken })),
@@ -78,7 +80,10 @@ async function onBuses({ clients, outbox }: Context): Promise<OtherCopy[]> {
   for await (const { Archives = [] } of pages)
     for (const { ArchiveName, RetentionDays } of Archives)
       copies.push(
-        events(`EventBridge archive ${ArchiveName}`, RetentionDays ? within(RetentionDays * DAY) : 'never'),
+        events(
+          `EventBridge archive ${ArchiveName}`,
+          RetentionDays ? within(RetentionDays * DAY_SECONDS) : 'never',
+        ),
       )
   return copies
 }
@@ -88,7 +93,7 @@ async function ofConsumer(
   { name, queueUrl, inbox, hasHold }: Consumer,
 ): Promise<OtherCopy[]> {
   const attributes = await queueAttributes(clients, Promise.resolve(queueUrl))
-  const retention = span(Number(attributes?.['MessageRetentionPeriod'] ?? 14 * DAY))
+  const retention = span(Number(attributes?.['MessageRetentionPeriod'] ?? 14 * DAY_SECONDS))
   const copies = [
     events(
       `queue of ${name}`,

@@ -138,7 +138,7 @@ function noticesLine(deleted: number | null): string {
     : `${plural(deleted, 'notice')} deleted from the dead-letter queue`
 }
 
-const DAY = 24 * 60 * 60
+const DAY_SECONDS = 24 * 60 * 60
 
 /** A warning about events that are older than an inbox's default TTL. Undefined if there are none. */
 export function oldEventsLine(rows: readonly SelectedRow[], now: number): string | undefined {
@@ -147,6 +147,6 @@ export function oldEventsLine(rows: readonly SelectedRow[], now: number): string
   return old === 0
     ? undefined
     : 'Warning: ' +
-        `${old} of them ${old === 1 ? 'is' : 'are'} older than ${DEFAULT_INBOX_TTL_SECONDS / DAY} days, ` +
+        `${old} of them ${old === 1 ? 'is' : 'are'} older than ${DEFAULT_INBOX_TTL_SECONDS / DAY_SECONDS} days, ` +
         "an inbox's default TTL. A consumer that has already handled one may apply it again."
 }

@@ -160,9 +160,9 @@ function size(table: TableDescription | undefined): Omit<Status['table'], 'name'
   }
 }
 
-const MINUTE = 60
+const MINUTE_SECONDS = 60
 /** Seconds. */
-const LOOK_BACK = 15 * MINUTE
+const LOOK_BACK = 15 * MINUTE_SECONDS
 
 /**
  * The age of the relay's last record, in seconds. Null if there was none recently. Also null if the caller may not read

@@ -4,7 +4,7 @@
 
 import { Duration } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
-import { invalidConfiguration, MINUTE, seconds } from '../synth/validation.js'
+import { invalidConfiguration, MINUTE_SECONDS, seconds } from '../synth/validation.js'
 import { consumerSettings, type GivenConsumerProps } from './consumer-settings.js'
 import { validateHold } from './hold.js'
 import { ownQueueProps } from './own-queue.js'
@@ -59,7 +59,7 @@ function givingUpTimes({ giveUpAfter }: ConsumerRetryProps, retention: Duration)
   if (giveUpAfter !== undefined) return [giveUpAfter]
   const times: Duration[] = []
   const longest = Math.min(seconds(DEFAULT_GIVE_UP_AFTER), seconds(retention) / 2)
-  for (let time = longest; time >= MINUTE; time /= 2) times.push(Duration.seconds(Math.floor(time)))
+  for (let time = longest; time >= MINUTE_SECONDS; time /= 2) times.push(Duration.seconds(Math.floor(time)))
   return times
 }
 

@@ -9,7 +9,7 @@ import type { IConstruct } from 'constructs'
 import { minVisibilitySeconds, QUEUE_RETENTION } from '../queue.js'
 import { finalDuration, finalNumber, finalProperty } from '../synth/final-values.js'
 import { resourceOf, resourcesIn } from '../synth/resource-type.js'
-import { DAY, seconds, type Warning } from '../synth/validation.js'
+import { DAY_SECONDS, seconds, type Warning } from '../synth/validation.js'
 import { validateHold } from './hold.js'
 import { type GivenQueueProps, type QueueSettings, validateTries } from './queues.js'
 import type { TriesOptions } from './retry.js'
@@ -148,7 +148,7 @@ function validateDeadLetterQueue(queue: Queue, { retry }: TriesOptions): string[
     ...(retry === undefined || actual === wanted
       ? []
       : [
-          `Expected the dead-letter queue at '${path}' to have \`retentionPeriod: Duration.days(${wanted / DAY})\`, got ` +
+          `Expected the dead-letter queue at '${path}' to have \`retentionPeriod: Duration.days(${wanted / DAY_SECONDS})\`, got ` +
             `${actual} seconds. \`retry\` relies on that to keep dead letters for as long as it promises.`,
         ]),
   ]

@@ -17,7 +17,13 @@ import {
   QUEUE_RETENTION,
 } from '../queue.js'
 import { finalDuration, finalProperty, lazyNumber } from '../synth/final-values.js'
-import { HOUR, MINUTE, seconds, validateDuration, validateInteger } from '../synth/validation.js'
+import {
+  HOUR_SECONDS,
+  MINUTE_SECONDS,
+  seconds,
+  validateDuration,
+  validateInteger,
+} from '../synth/validation.js'
 import { allowedReceives, fewestReceives, type TriesOptions, validateConsumerRetry } from './retry.js'
 
 export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
@@ -104,7 +110,7 @@ export function validateQueue(props: GivenQueueProps, settings: QueueSettings & 
       'maxBatchingWindow',
       maxBatchingWindow,
       !fifo && batchSize > MAX_BATCH_WITHOUT_WINDOW ? 1 : 0,
-      5 * MINUTE,
+      5 * MINUTE_SECONDS,
       !fifo && batchSize > MAX_BATCH_WITHOUT_WINDOW
         ? `a \`batchSize\` above ${MAX_BATCH_WITHOUT_WINDOW} needs a batching window`
         : undefined,
@@ -118,7 +124,7 @@ export function validateQueue(props: GivenQueueProps, settings: QueueSettings & 
           'visibilityTimeout',
           visibilityTimeout,
           unknownTimeout ? 1 : minVisibility(handlerTimeout, maxBatchingWindow),
-          12 * HOUR,
+          12 * HOUR_SECONDS,
           "at least six times the handler's timeout plus `maxBatchingWindow`",
         )),
     ...validateTries(props, settings),
@@ -158,7 +164,10 @@ function validateQueueRetention({
 }: TriesOptions): string[] {
   if (retention.isUnresolved() || visibilityTimeout.isUnresolved()) return []
   // These two have their own validation errors.
-  if (seconds(retention) < MINUTE || (hold !== undefined && seconds(hold.deadline) > seconds(retention)))
+  if (
+    seconds(retention) < MINUTE_SECONDS ||
+    (hold !== undefined && seconds(hold.deadline) > seconds(retention))
+  )
     return []
   const tries = maxReceiveCount * seconds(visibilityTimeout)
   const held =

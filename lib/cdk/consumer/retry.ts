@@ -1,7 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
 import { usualHoldWait } from '../../limits.js'
 import { MAX_RECEIVE_COUNT } from '../queue.js'
-import { DAY, HOUR, NO_MAXIMUM, seconds, validateDuration } from '../synth/validation.js'
+import { DAY_SECONDS, HOUR_SECONDS, NO_MAXIMUM, seconds, validateDuration } from '../synth/validation.js'
 
 /** How a consumer retries an event whose handler fails, and how long it keeps dead letters. */
 export interface ConsumerRetryProps {
@@ -79,7 +79,7 @@ export function retryTries(retry: ConsumerRetrySettings | undefined): number {
 }
 
 /** SQS hides a message for at most 12 hours from its receive, and the handler's time counts towards that. */
-export const LONGEST_WAIT: number = 6 * HOUR
+export const LONGEST_WAIT: number = 6 * HOUR_SECONDS
 
 /** The settings that decide how often, and for how long, a message is tried. */
 export interface TriesOptions {
@@ -218,10 +218,10 @@ function validateLimit(limit: Duration | undefined, longest: number, reason: str
   const errors = validateDuration(
     'retry.keepDeadLettersFor',
     limit,
-    (Math.floor(longest / DAY) + 1) * DAY,
+    (Math.floor(longest / DAY_SECONDS) + 1) * DAY_SECONDS,
     NO_MAXIMUM,
     `whole days, and more than ${reason}; otherwise a dead letter could expire as soon as it is made`,
   )
-  if (errors.length > 0 || seconds(limit) % DAY === 0) return errors
+  if (errors.length > 0 || seconds(limit) % DAY_SECONDS === 0) return errors
   return [`Expected \`retry.keepDeadLettersFor\` to be whole days, got \`${seconds(limit)}\` seconds`]
 }

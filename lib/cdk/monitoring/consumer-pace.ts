@@ -4,7 +4,7 @@ import { Duration } from 'aws-cdk-lib'
 import { QUEUE_RETENTION } from '../queue.js'
 import { relaySettings } from '../relay.js'
 import { rescueDelay, sweeperSettings } from '../sweeper.js'
-import { DAY, seconds, validateDuration } from '../synth/validation.js'
+import { DAY_SECONDS, seconds, validateDuration } from '../synth/validation.js'
 
 /** How long a healthy consumer can take. */
 export interface ConsumerPace {
@@ -30,7 +30,7 @@ export function consumerPace(options: PaceOptions): ConsumerPace {
   const waits = [visibilityTimeout, hold?.retryAfter].map((wait) => knownSeconds(wait) ?? 0)
   return {
     backlogAlarmAfter:
-      backlogAlarmAfter ?? Duration.seconds(Math.min(DAY, Math.floor(retentionSeconds(options) / 4))),
+      backlogAlarmAfter ?? Duration.seconds(Math.min(DAY_SECONDS, Math.floor(retentionSeconds(options) / 4))),
     betweenReceives: Duration.seconds(Math.max(...waits)),
     gapOverdueAfter: hold && (outbox?.rescueDelay ?? rescueDelay(sweeperSettings({}, relaySettings({})))),
   }

@@ -29,10 +29,9 @@ export function explainAbsence<Owner extends IConstruct>(
   })
 }
 
-// In seconds.
-export const MINUTE = 60
-export const HOUR: number = 60 * MINUTE
-export const DAY: number = 24 * HOUR
+export const MINUTE_SECONDS = 60
+export const HOUR_SECONDS: number = 60 * MINUTE_SECONDS
+export const DAY_SECONDS: number = 24 * HOUR_SECONDS
 
 /** Pass this as `max` for a range without an upper bound. */
 export const NO_MAXIMUM: number = Number.MAX_SAFE_INTEGER

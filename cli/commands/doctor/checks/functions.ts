@@ -47,7 +47,7 @@ function differs(
   return new Set(values).size > 1
 }
 
-const MINUTE = 60
+const MINUTE_SECONDS = 60
 /** The period in which sweeps count as recent. Minutes. */
 const LOOK_BACK = 30
 /** The longest gap to expect, because sweeps may be an hour apart. Minutes. */
@@ -74,7 +74,7 @@ export const sweepSchedule: Check = {
     }
     if (sweeps.length === 0) {
       const changedAt = Date.parse((await functions()).sweeper?.LastModified ?? '')
-      return now - changedAt < LOOK_BACK * MINUTE * 1_000
+      return now - changedAt < LOOK_BACK * MINUTE_SECONDS * 1_000
         ? unknown('None yet: the sweeper was deployed a moment ago')
         : reportSilence(`None in the last ${LONGEST_INTERVAL} minutes: nothing is retried`)
     }
@@ -84,7 +84,7 @@ export const sweepSchedule: Check = {
     // A data point's time is rounded down to the minute.
     if (interval !== undefined && silence > (LEFT_OUT + 1) * interval)
       return reportSilence(`None for ${age}. Before that, there was one every ${ageText(interval / 1_000)}`)
-    const count = sumValues(sweeps.filter(({ at }) => at >= now - LOOK_BACK * MINUTE * 1_000))
+    const count = sumValues(sweeps.filter(({ at }) => at >= now - LOOK_BACK * MINUTE_SECONDS * 1_000))
     return ok(count === 0 ? `the last ${age} ago` : `${count} in the last ${LOOK_BACK} minutes`)
   },
 }
@@ -96,7 +96,7 @@ async function readSweeps({
   outbox: { sweeperFunctionName },
 }: DoctorContext): Promise<Datapoint[]> {
   if (sweeperFunctionName === undefined) return []
-  const span = { from: clock.now() - LONGEST_INTERVAL * MINUTE * 1_000, to: clock.now() }
+  const span = { from: clock.now() - LONGEST_INTERVAL * MINUTE_SECONDS * 1_000, to: clock.now() }
   const { invocations } = await readMetrics(clients, span, {
     invocations: functionMetric(sweeperFunctionName, 'Invocations', 'Sum'),
   })
