@@ -39,8 +39,6 @@ import {
   validateInbox,
   validateOwnInbox,
 } from './inbox.js'
-import { ownQueueProps, validateOwnQueue } from './own-queue.js'
-import { validateOwnRule } from './own-rule.js'
 import { type GivenQueueProps, type QueueSettings, queueSettings, validateQueue } from './queues.js'
 import {
   type ConsumerRetryProps,
@@ -60,6 +58,8 @@ import {
 import { validateShapes } from './shapes.js'
 import { chooseSources, validateSources } from './sources.js'
 import { validateStartFrom } from './subscriber.js'
+import { ownQueueProps, validateOwnQueue } from './user-queue.js'
+import { validateOwnRule } from './user-rule.js'
 
 /** The props as untyped code may pass them: every prop is optional, and any combination is possible. */
 export interface GivenConsumerProps extends GivenQueueProps {

@@ -7,7 +7,6 @@ import type { IConstruct } from 'constructs'
 import { invalidConfiguration, MINUTE_SECONDS, seconds } from '../synth/validation.js'
 import { consumerSettings, type GivenConsumerProps } from './consumer-settings.js'
 import { validateHold } from './hold.js'
-import { ownQueueProps } from './own-queue.js'
 import {
   type ConsumerRetryProps,
   DEFAULT_BACKOFF_CAP,
@@ -15,6 +14,7 @@ import {
   LONGEST_WAIT,
   validateConsumerRetry,
 } from './retry.js'
+import { ownQueueProps } from './user-queue.js'
 
 /**
  * Returns the user's `retry` if it fits the queue. Otherwise it fills in the times that the user left out: fewer tries

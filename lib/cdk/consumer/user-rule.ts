@@ -7,9 +7,9 @@ import { isPlainObject } from '../../util/json.js'
 import { finalProperty, member } from '../synth/final-values.js'
 import { resourceOf } from '../synth/resource-type.js'
 import type { Warning } from '../synth/validation.js'
-import { isSameValue } from './own-queue.js'
 import type { ConsumerQueues } from './queues.js'
 import type { OriginOptions, Selection } from './rule.js'
+import { isSameValue } from './user-queue.js'
 
 interface OwnRuleProps {
   readonly queue?: IQueue
