@@ -5,7 +5,7 @@ export const CONSTRUCT_MUTANTS: readonly Mutant[] = [
   {
     without: "assuming that a user's own mapping may ignore partial responses",
     file: 'lib/cdk/consumer/handler.ts',
-    text: 'hasOwnMapping ? ENVIRONMENT.consumerQueueArn : ',
+    text: 'hasUserMapping ? ENVIRONMENT.consumerQueueArn : ',
     instead: '',
     killedBy: 'test/cdk/consumer/own-queue.unit.test.ts',
   },

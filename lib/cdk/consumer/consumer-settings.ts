@@ -58,8 +58,8 @@ import {
 import { validateShapes } from './shapes.js'
 import { chooseSources, validateSources } from './sources.js'
 import { validateStartFrom } from './subscriber.js'
-import { ownQueueProps, validateOwnQueue } from './user-queue.js'
-import { validateOwnRule } from './user-rule.js'
+import { userQueueProps, validateUserQueue } from './user-queue.js'
+import { validateUserRule } from './user-rule.js'
 
 /** The props as untyped code may pass them: every prop is optional, and any combination is possible. */
 export interface GivenConsumerProps extends GivenQueueProps {
@@ -231,7 +231,7 @@ export function finalConsumerSettings(
     ...props,
     retention: finalDuration(queue, 'messageRetentionPeriod') ?? props.retention,
     maxBatchingWindow: finalDuration(mapping, 'maximumBatchingWindowInSeconds') ?? props.maxBatchingWindow,
-    ...(props.queue && ownQueueProps(props.queue)),
+    ...(props.queue && userQueueProps(props.queue)),
   }
   return consumerSettings(node.id, changed, traits, finalDuration(handlerFunction, 'timeout'))
 }
@@ -248,8 +248,8 @@ export function validateConsumer(
     ...validateStartFrom(settings.startFrom, settings.customEventBus),
     ...validateEvents(settings),
     ...validateCombination(props, settings),
-    ...validateOwnQueue(props),
-    ...validateOwnRule(props, settings),
+    ...validateUserQueue(props),
+    ...validateUserRule(props, settings),
     ...validateShapes(props, settings),
     ...(settings.filter === undefined ? [] : validateFilter(settings.filter)),
     // Unresolved names are rejected too, because keys and permissions are built from the name.

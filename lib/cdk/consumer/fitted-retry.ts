@@ -14,7 +14,7 @@ import {
   LONGEST_WAIT,
   validateConsumerRetry,
 } from './retry.js'
-import { ownQueueProps } from './user-queue.js'
+import { userQueueProps } from './user-queue.js'
 
 /**
  * Returns the user's `retry` if it fits the queue. Otherwise it fills in the times that the user left out: fewer tries
@@ -27,7 +27,7 @@ export function fittedRetry(
   props: Omit<GivenConsumerProps, 'retry'> & { readonly retry?: ConsumerRetryProps },
 ): ConsumerRetryProps {
   const given = props.retry ?? {}
-  const queued = { ...props, ...(props.queue && ownQueueProps(props.queue)) }
+  const queued = { ...props, ...(props.queue && userQueueProps(props.queue)) }
   const fits = (retry: ConsumerRetryProps): boolean => {
     // A limit on dead letters must not shorten the retries unnoticed. It has its own error.
     const settings = consumerSettings('', { ...queued, retry: { ...retry, keepDeadLettersFor: undefined } })

@@ -149,7 +149,7 @@ export function consumerEnvironment(
   settings: HandlerOptions,
   consumer: ConsumerResources,
   final: () => TriesOptions,
-  hasOwnMapping: boolean,
+  hasUserMapping: boolean,
 ): Record<string, string> {
   const { name, definitionName, writesToInboxTable, inbox, hold, retry } = settings
   const { inboxTable, queue, deadLetterQueue, deadLetterBucket } = consumer
@@ -159,7 +159,7 @@ export function consumerEnvironment(
     ...(writesToInboxTable ? { [ENVIRONMENT.inboxIsShared]: 'true' } : {}),
     ...subscribedVariable(settings, consumer),
     // CloudFormation updates a function before its mapping. Until then, the user's mapping may ignore partial responses.
-    [hasOwnMapping ? ENVIRONMENT.consumerQueueArn : ENVIRONMENT.partialResponsesQueueArn]: queue.queueArn,
+    [hasUserMapping ? ENVIRONMENT.consumerQueueArn : ENVIRONMENT.partialResponsesQueueArn]: queue.queueArn,
     ...(inbox === undefined || inboxTable === undefined
       ? {}
       : {

@@ -214,16 +214,16 @@ export function consumerQueues(
   scope: Construct,
   settings: QueuesOptions,
   final: () => TriesOptions,
-  own?: Pick<ConsumerQueues, 'queue' | 'deadLetterQueue'>,
+  userQueues?: Pick<ConsumerQueues, 'queue' | 'deadLetterQueue'>,
 ): ConsumerQueues {
   const { fifo, retention, retry, encryptionKey, handlerFunction, compact } = settings
   const isMovable = !fifo && !compact
   const common = { removalPolicy: RemovalPolicy.RETAIN }
   const encrypted = encryptedQueue(encryptionKey)
   const { undeliveredQueue, undeliveredFifoQueue } = undeliveredQueues(scope, settings)
-  if (own !== undefined) {
+  if (userQueues !== undefined) {
     if (isMovable) makeMovable(scope, undeliveredQueue)
-    return { ...own, undeliveredQueue, undeliveredFifoQueue }
+    return { ...userQueues, undeliveredQueue, undeliveredFifoQueue }
   }
   // A FIFO queue needs a FIFO dead-letter queue.
   // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/SQSDeveloperGuide/sqs-dead-letter-queues.html

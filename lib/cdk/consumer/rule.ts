@@ -70,7 +70,7 @@ interface ConsumerRuleSource {
   readonly eventPattern: EventPattern
   readonly queues: ConsumerQueues
   /** The user's rule, which fills the queue instead. */
-  readonly ownRule?: IRule
+  readonly userRule?: IRule
 }
 
 /**
@@ -87,13 +87,13 @@ interface ConsumerRuleSource {
 export function consumerRule(
   scope: Construct,
   { name, fifo, encryptionKey }: RuleOptions,
-  { eventBus, eventPattern, queues: { queue, undeliveredQueue }, ownRule }: ConsumerRuleSource,
+  { eventBus, eventPattern, queues: { queue, undeliveredQueue }, userRule }: ConsumerRuleSource,
 ): Rule {
   const rule = new Rule(scope, PART.rule, {
     description: routeDescription(name),
     eventBus,
     eventPattern,
-    ...(ownRule === undefined ? {} : { enabled: false }),
+    ...(userRule === undefined ? {} : { enabled: false }),
     targets: [
       {
         bind: () => ({
@@ -105,8 +105,8 @@ export function consumerRule(
       },
     ],
   })
-  if (ownRule !== undefined) {
-    const pattern: unknown = resourceOf(ownRule, CfnRule)?.eventPattern
+  if (userRule !== undefined) {
+    const pattern: unknown = resourceOf(userRule, CfnRule)?.eventPattern
     const resource = resourceOf(rule, CfnRule)
     if (pattern !== undefined && resource !== undefined) resource.eventPattern = pattern
     return rule

@@ -22,7 +22,7 @@ const MAPPING_PROPS = ['batchSize', 'maxBatchingWindow', 'maxConcurrency'] as co
 
 type QueueOrMappingProp = (typeof QUEUE_PROPS | typeof MAPPING_PROPS)[number]
 
-export function validateOwnQueue(props: GivenQueueProps & { readonly handler?: IFunction }): string[] {
+export function validateUserQueue(props: GivenQueueProps & { readonly handler?: IFunction }): string[] {
   const { queue, handler } = props
   if (queue === undefined) return []
   const deadLetterQueue = queue.deadLetterQueue?.queue
@@ -47,19 +47,19 @@ export function validateOwnQueue(props: GivenQueueProps & { readonly handler?: I
       ? [imported('the dead-letter queue of `queue`')]
       : []),
     ...misplaced(QUEUE_PROPS, 'queue'),
-    ...(handler !== undefined && ownMapping(queue, handler) !== undefined
+    ...(handler !== undefined && userMapping(queue, handler) !== undefined
       ? misplaced(MAPPING_PROPS, 'event source mapping')
       : []),
   ]
 }
 
-/** Call this only after `validateOwnQueue`. */
+/** Call this only after `validateUserQueue`. */
 export function deadLetterQueueOf(queue: Queue): Queue {
   return queue.deadLetterQueue?.queue as Queue
 }
 
 /** The mapping that `addEventSource` or `addEventSourceMapping` has made from the queue to the handler. */
-export function ownMapping(queue: Queue, handler: IFunction): EventSourceMapping | undefined {
+export function userMapping(queue: Queue, handler: IFunction): EventSourceMapping | undefined {
   return mappingsOf(queue)
     .filter((mapping) => isMappingTo(mapping, handler))
     .map(({ node }) => node.scope)
@@ -77,7 +77,7 @@ function isMappingTo({ functionName }: CfnEventSourceMapping, handler: IFunction
 }
 
 /** The queue's final settings, as the props that would have made them. */
-export function ownQueueProps(queue: Queue): GivenQueueProps {
+export function userQueueProps(queue: Queue): GivenQueueProps {
   return {
     retention: retentionOf(queue),
     visibilityTimeout: finalDuration(queue, 'visibilityTimeout') ?? SQS_DEFAULTS.visibilityTimeout,
@@ -89,7 +89,7 @@ function retentionOf(queue: Queue): Duration {
 }
 
 /** Finds the settings with which a message could be lost, or would not be retried as promised. */
-export function validateFinalOwnQueue(queue: Queue, handler: IFunction, settings: TriesOptions): string[] {
+export function validateFinalUserQueue(queue: Queue, handler: IFunction, settings: TriesOptions): string[] {
   const path = queue.node.path
   const deadLetterQueue = deadLetterQueueOf(queue)
   const maxReceiveCount = finalNumber(queue, 'redrivePolicy.maxReceiveCount')
@@ -159,7 +159,7 @@ export function isSameValue(resource: IConstruct, finalValue: unknown, value: st
   return JSON.stringify(finalValue) === JSON.stringify(Stack.of(resource).resolve(value))
 }
 
-export function ownQueueWarnings(
+export function userQueueWarnings(
   queue: Queue,
   { handler, mapping }: { readonly handler: IFunction; readonly mapping: IConstruct },
   { handlerTimeout, maxBatchingWindow, visibilityTimeout }: QueueSettings,

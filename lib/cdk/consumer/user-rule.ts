@@ -17,7 +17,7 @@ interface OwnRuleProps {
   readonly filter?: object
 }
 
-export function validateOwnRule(
+export function validateUserRule(
   { queue, rule, filter }: OwnRuleProps,
   { eventBus }: OriginOptions,
 ): string[] {
@@ -46,7 +46,7 @@ type WantedEvents = OriginOptions & Selection & { readonly hold?: object }
 type Queues = Pick<ConsumerQueues, 'queue' | 'deadLetterQueue' | 'undeliveredQueue'>
 
 /** These are all warnings, because events can reach a queue in ways that synth cannot follow, such as through a second bus. */
-export function ownRuleWarnings(rule: IRule, queues: Queues, settings: WantedEvents): Warning[] {
+export function userRuleWarnings(rule: IRule, queues: Queues, settings: WantedEvents): Warning[] {
   const { queue } = queues
   const about = `The rule at '${rule.node.path}'`
   if (resourceOf(rule, CfnRule) === undefined)
