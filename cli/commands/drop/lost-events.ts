@@ -118,7 +118,7 @@ export class LostEvents {
     const { subscriptions, unread } = await readSubscriptions(this.#deployment, {
       now: clock.now(),
       since: publishedAt,
-      reach: { stateAt: publishedAt },
+      pageLimit: { stateAt: publishedAt },
       consumer: consumer.name,
       consumerStack: this.#options.consumerStack,
     })

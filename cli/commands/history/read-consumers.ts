@@ -108,7 +108,7 @@ export async function withDeployedPatterns(
   const excludesOne = ({ patterns }: ConsumerEvidence): boolean =>
     events.some((event) => matchPatterns(patterns, event) === 'no')
   if (!consumers.some(excludesOne)) return consumers
-  const found = await readSubscriptions(deployment, { now, since: now, reach: 'brief' }).catch(
+  const found = await readSubscriptions(deployment, { now, since: now, pageLimit: 'brief' }).catch(
     () => undefined,
   )
   const liveOnly = consumers.filter(

@@ -143,7 +143,7 @@ async function chooseLeftover(
   if (recent.inUse.has(wanted) && among(recent) === undefined) throw stillInUse(wanted)
   // A table's sources may be in older events.
   const isEnough = recent.cutAt === undefined || (among(recent)?.kind ?? 'table') !== 'table'
-  const found = isEnough ? recent : await findLeftovers({ ...search, reach: 'all' })
+  const found = isEnough ? recent : await findLeftovers({ ...search, pageLimit: 'all' })
   const leftover = among(found)
   if (leftover !== undefined) return leftover
   const [unread] = found.unread

@@ -48,7 +48,7 @@ export async function findCheckedConsumers(
     await readSubscriptions(deployment, {
       now: clock.now(),
       since,
-      reach: { stateAt: since },
+      pageLimit: { stateAt: since },
       consumer,
       consumerStack,
     })

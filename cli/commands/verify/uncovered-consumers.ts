@@ -75,7 +75,7 @@ async function findUnlistedGaps(
   if (unlisted.length === 0) return { unlisted: [], wrongSources: [] }
   const { subscriptions, unread, findUnreadInApp } = await readSubscriptions(
     withRowSources(deployment, unlisted),
-    { now: clock.now(), since, reach: { stateAt: since }, consumerStack: options.consumerStack },
+    { now: clock.now(), since, pageLimit: { stateAt: since }, consumerStack: options.consumerStack },
   )
   const readable = subscriptions
     .filter(({ queueArn }) => !covered.subscriptions.some((one) => one.queueArn === queueArn))

@@ -39,7 +39,7 @@ export const scheduledEvents: Check = {
       now,
       since,
       consumerStack: context.options.consumerStack,
-      reach: { stateAt: since },
+      pageLimit: { stateAt: since },
     })
     return subscriptions.flatMap((subscription) => warnOfMissedEvents(subscription, events))
   },

@@ -11,12 +11,12 @@ import type { Account } from './deployment.js'
 import { findQueueReaders, MAPPING } from './queue-readers.js'
 import type { ConsumerRoute, FoundConsumers } from './routes.js'
 import { type ConsumerParts, isPart, listConsumerParts } from './stack-constructs.js'
-import type { Reach } from './stack-history.js'
+import type { HistoryOptions } from './stack-history.js'
 
 export interface ListedConsumer extends ConsumerParts {
   readonly stack: StackContents
   /** How far to search the stack's events for the consumer's route. */
-  readonly reach: Reach
+  readonly historyOptions: HistoryOptions
 }
 
 export interface StackRoute extends ConsumerRoute {
@@ -35,11 +35,11 @@ export async function findConsumersInStack(
   name: string,
 ): Promise<FoundConsumers<StackRoute>> {
   const now = systemClock.now()
-  const reach = { now, reach: { stateAt: now } }
+  const historyOptions = { now, pageLimit: { stateAt: now } }
   const stacks = await listStackTree(account, name)
   return describeRoutes(
     account,
-    stacks.flatMap((stack) => listConsumerParts(stack).map((parts) => ({ ...parts, stack, reach }))),
+    stacks.flatMap((stack) => listConsumerParts(stack).map((parts) => ({ ...parts, stack, historyOptions }))),
   )
 }
 
@@ -78,16 +78,16 @@ export async function describeRoute(account: Account, consumer: ListedConsumer):
 }
 
 /**
- * Undefined if the route was last deployed beyond the reach, or the role may not read the stack's events.
+ * Undefined if the route was last deployed beyond the page limit, or the role may not read the stack's events.
  *
  * @param onBus chooses between the two routes of a migration
  */
 export async function readDeployedRoute(
   account: Account,
-  { stack, undeliveredQueueNames, reach }: ListedConsumer,
+  { stack, undeliveredQueueNames, historyOptions }: ListedConsumer,
   onBus?: string,
 ): Promise<DeployedRoute | undefined> {
-  const history = await account.history(stack.name, reach).catch((error: unknown): undefined => {
+  const history = await account.history(stack.name, historyOptions).catch((error: unknown): undefined => {
     if (!isDenied(error)) throw error
   })
   return history?.changes

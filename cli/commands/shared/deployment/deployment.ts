@@ -22,7 +22,7 @@ import { findOwningStack, isNoStack, StackContents } from '../aws/stack-contents
 import { findSweepSchedule } from '../aws/sweep-schedule.js'
 import { type Consumer, type ConsumerAddress, describeConsumer } from './consumer.js'
 import { openStackEvents, type ReadFeedback } from './stack-events.js'
-import { buildHistory, parseStackName, type Reach, type StackHistory } from './stack-history.js'
+import { buildHistory, type HistoryOptions, parseStackName, type StackHistory } from './stack-history.js'
 
 /**
  * Each part is read when it is first asked for, and only once. So a command needs only the permissions for the parts
@@ -36,7 +36,7 @@ export interface Account {
   /** The ID of the stack that has this resource, if there is one. */
   readonly owningStack: (physicalId: string) => Promise<string | undefined>
   /** What a stack's events show. All calls share the pages. @param stack its name, or its ID if it may have been deleted */
-  readonly history: (stack: string, reach: Reach) => Promise<StackHistory>
+  readonly history: (stack: string, historyOptions: HistoryOptions) => Promise<StackHistory>
   readonly bus: (nameOrArn: string | undefined) => ClassicBus
   /** This account's subscribers, on all custom buses. */
   readonly accountSubscribers: () => Promise<readonly Subscriber[]>
@@ -120,7 +120,7 @@ export function createAccount(clients: AwsClients, feedback?: ReadFeedback): Acc
         if (!isNoStack(error)) throw error
       }),
     ),
-    history: async (name, reach) => buildHistory(await stackEvents(name), reach),
+    history: async (name, historyOptions) => buildHistory(await stackEvents(name), historyOptions),
     alarms: once(() => Alarms.read(clients)),
     bus: onceEach((name: string | undefined) => ({
       rules: once(() => listRules(clients, name)),

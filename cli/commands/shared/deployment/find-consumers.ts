@@ -15,7 +15,7 @@ import { type BusRule, hasQueue, listAllPatterns, readBusRules } from './listene
 import { findQueueInStack } from './queue-readers.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import type { ConsumerConstruct } from './stack-constructs.js'
-import type { Reach } from './stack-history.js'
+import type { PageLimit } from './stack-history.js'
 import {
   type ConsumerStacks,
   findStacksToSearch,
@@ -45,13 +45,13 @@ export interface ConsumerSearch extends FoundConsumers<FoundRoute>, ConsumerStac
  * The outbox's consumers in this account.
  *
  * @param options more stacks to search
- * @param reach how far to read a stack's events, to learn which outbox a consumer without a rule belongs to
+ * @param pageLimit how far to read a stack's events, to learn which outbox a consumer without a rule belongs to
  * @throws CliError when the bus is not known, the SDK's error when its rules or subscribers cannot be listed
  */
 export async function findConsumers(
   deployment: Deployment,
   options: StackOptions = {},
-  reach: Reach['reach'] = 'glance',
+  pageLimit: PageLimit = 'glance',
 ): Promise<ConsumerSearch> {
   const { outbox } = deployment
   const { routes: subscribed, unread } = await findSubscribedRoutes(deployment)
@@ -71,7 +71,7 @@ export async function findConsumers(
     deployment,
     stacks,
     { routes: connected, unread },
-    { now: systemClock.now(), reach },
+    { now: systemClock.now(), pageLimit },
   )
   const unconnected = inStacks.routes.filter(({ queueArn }) => !hasQueue(connected, queueArn))
 
@@ -97,9 +97,9 @@ export async function findConsumers(
 export async function findProvenConsumers(
   deployment: Deployment,
   options: StackOptions,
-  reach: Reach['reach'] = { stateAt: systemClock.now() },
+  pageLimit: PageLimit = { stateAt: systemClock.now() },
 ): Promise<ConsumerSearch> {
-  const found = await findConsumers(deployment, options, reach)
+  const found = await findConsumers(deployment, options, pageLimit)
   const presumed = found.routes.flatMap(({ name, presumedInStack: stack }): Unsearched[] => {
     const why = `${name} has lost its rule or subscriber, and the stack events that could be read do not show its outbox: see docs/operations.md#reconnect-a-consumer`
     return stack === undefined ? [] : [{ place: `stack ${stack}`, stack, error: new CliError(why) }]

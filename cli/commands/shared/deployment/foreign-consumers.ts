@@ -17,7 +17,7 @@ import { type ConsumerSearch, findConsumers, NoSuchConsumer, namedConsumer } fro
 import { findQueueInStack, MAPPING } from './queue-readers.js'
 import type { FoundConsumers } from './routes.js'
 import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
-import type { Reach } from './stack-history.js'
+import type { PageLimit } from './stack-history.js'
 import type { StackOptions } from './stacks-to-search.js'
 import { hasRoute } from './unconnected-consumers.js'
 
@@ -29,7 +29,7 @@ export function findForeignConsumers(
   deployment: Deployment,
   search: ConsumerSearch,
   options: StackOptions,
-  reach: Reach['reach'] = { stateAt: systemClock.now() },
+  pageLimit: PageLimit = { stateAt: systemClock.now() },
 ): Promise<FoundConsumers<StackRoute>> {
   const { outbox } = deployment
   const ownQueues = search.constructs.flatMap(({ undeliveredQueueNames }) => undeliveredQueueNames)
@@ -43,7 +43,7 @@ export function findForeignConsumers(
     .flatMap((stack) =>
       listConsumerConstructs(stack, outbox)
         .filter(isForeign)
-        .map(({ parts }) => ({ ...parts, stack, reach: { now: systemClock.now(), reach } })),
+        .map(({ parts }) => ({ ...parts, stack, historyOptions: { now: systemClock.now(), pageLimit } })),
     )
   return describeRoutes(deployment, listed)
 }

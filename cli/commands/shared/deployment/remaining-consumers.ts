@@ -10,7 +10,7 @@ import { hasQueue, listAllPatterns, readBusRules } from './listeners.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import { listPatternSources } from './sources.js'
 import { listConsumerConstructs } from './stack-constructs.js'
-import type { Reach } from './stack-history.js'
+import type { PageLimit } from './stack-history.js'
 import { hasRoute, mayHaveBeenOnBus } from './unconnected-consumers.js'
 
 /**
@@ -23,7 +23,7 @@ export async function findRemainingConsumers(
   deployment: Deployment,
   search: Pick<ConsumerSearch, 'routes' | 'unread' | 'stacks'>,
   unlisted: FoundConsumers,
-  reach: Reach['reach'] = { stateAt: systemClock.now() },
+  pageLimit: PageLimit = { stateAt: systemClock.now() },
 ): Promise<FoundConsumers> {
   const known = {
     routes: [...search.routes, ...unlisted.routes],
@@ -34,7 +34,7 @@ export async function findRemainingConsumers(
   for (const stack of search.stacks.flatMap(({ contents }) => contents))
     for (const one of listConsumerConstructs(stack, deployment.outbox))
       if (!hasRoute(onBus, one) && !hasRoute(known, one) && (await mayHaveBeenOnBus(deployment, one)))
-        unconnected.push({ ...one.parts, stack, reach: { now: systemClock.now(), reach } })
+        unconnected.push({ ...one.parts, stack, historyOptions: { now: systemClock.now(), pageLimit } })
   const inStacks = await describeRoutes(deployment, unconnected)
   const rules = await readBusRules(deployment)
   return {

@@ -6,7 +6,7 @@ import type { Deployment } from './deployment.js'
 import { type ConsumerSearch, findProvenConsumers } from './find-consumers.js'
 import { hasQueue } from './listeners.js'
 import type { FoundConsumers } from './routes.js'
-import type { Reach } from './stack-history.js'
+import type { PageLimit } from './stack-history.js'
 import type { StackOptions } from './stacks-to-search.js'
 
 /** The same deployment, as if its outbox also listed these sources. Both share what they have read. */
@@ -32,10 +32,14 @@ export async function findUnlistedConsumers(
   deployment: Deployment,
   { sources, known }: { readonly sources: readonly string[]; readonly known: FoundConsumers },
   options: StackOptions,
-  reach?: Reach['reach'],
+  pageLimit?: PageLimit,
 ): Promise<Pick<ConsumerSearch, 'routes' | 'unread'>> {
   if (sources.length === 0) return { routes: [], unread: [] }
-  const { routes, unread } = await findProvenConsumers(withRowSources(deployment, sources), options, reach)
+  const { routes, unread } = await findProvenConsumers(
+    withRowSources(deployment, sources),
+    options,
+    pageLimit,
+  )
   return {
     routes: routes.filter(({ queueArn }) => !hasQueue(known.routes, queueArn)),
     unread: unread.filter(({ name }) => !known.unread.some((one) => one.name === name)),

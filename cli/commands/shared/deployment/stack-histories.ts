@@ -1,23 +1,23 @@
 import { isDenied } from '../../errors.js'
 import { busName } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
-import { NESTED_STACK, parseStackName, type Reach, type StackHistory } from './stack-history.js'
+import { type HistoryOptions, NESTED_STACK, parseStackName, type StackHistory } from './stack-history.js'
 
 /** Collects the histories of stacks. Reads one stack at a time, because CloudFormation throttles early. */
 export class StackHistories {
   readonly histories: StackHistory[] = []
   readonly #deployment: Deployment
-  readonly #reach: Reach
+  readonly #historyOptions: HistoryOptions
 
-  constructor(deployment: Deployment, reach: Reach) {
+  constructor(deployment: Deployment, historyOptions: HistoryOptions) {
     this.#deployment = deployment
-    this.#reach = reach
+    this.#historyOptions = historyOptions
   }
 
   /** Reads a stack, its parents and its nested stacks, as far as the role may. @throws the SDK's error */
   async read(stack: string): Promise<void> {
     if (this.histories.some(({ name }) => name === parseStackName(stack))) return
-    const history = await this.#deployment.history(stack, this.#reach)
+    const history = await this.#deployment.history(stack, this.#historyOptions)
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
       if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)

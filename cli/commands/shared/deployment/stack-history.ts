@@ -1,7 +1,7 @@
 // A stack's events are the only record of what it had before its last deployment. This file reads the events, newest
 // first, and groups the changes to resources by deployment.
 //
-// A stack can have years of events, so each caller chooses a `reach`. `cutAt` says that older events were left unread.
+// A stack can have years of events, so each caller chooses a `pageLimit`. `cutAt` says that older events were left unread.
 
 import { CONSUMER_MARK, OUTBOX_MARK } from '../../../../lib/deployed-names.js'
 import { type DeployedRoute, RULE, SUBSCRIBER } from './deployed-route.js'
@@ -66,18 +66,21 @@ export interface StackEvents extends Pick<StackHistory, 'name' | 'id' | 'resourc
   readonly firstPage: EventPage
 }
 
-export interface Reach {
+/**
+ * How many pages of a stack's events to read.
+ *
+ * - `usual` reads the recent events. In a stack with an outbox or a consumer, it also covers `USUAL_PAGES`, and the
+ *   state before each recent update of a function.
+ * - `glance` and `brief` do the same, with a lower limit on the pages.
+ * - `{ stateAt }` reads as far as `usual`, and then until the events show each rule and function as it was at that time.
+ * - `all` reads every event.
+ */
+export type PageLimit = 'glance' | 'brief' | 'usual' | { readonly stateAt: number } | 'all'
+
+export interface HistoryOptions {
   readonly now: number
-  /**
-   * - `usual` reads the recent events. In a stack with an outbox or a consumer, it also covers `USUAL_PAGES`, and the
-   *   state before each recent update of a function.
-   * - `glance` and `brief` do the same, with a lower limit on the pages.
-   * - `{ stateAt }` reads as far as `usual`, and then until the events show each rule and function as it was at that time.
-   * - `all` reads every event.
-   *
-   * @default 'usual'
-   */
-  readonly reach?: 'glance' | 'brief' | 'usual' | { readonly stateAt: number } | 'all'
+  /** @default 'usual' */
+  readonly pageLimit?: PageLimit
 }
 
 export const NESTED_STACK = 'AWS::CloudFormation::Stack'
@@ -96,7 +99,7 @@ const LONGEST_DEPLOYMENT = 2 * 24 * 3_600_000
 /** @throws the SDK's error */
 export async function buildHistory(
   { firstPage, ...stack }: StackEvents,
-  { now, reach = 'usual' }: Reach,
+  { now, pageLimit = 'usual' }: HistoryOptions,
 ): Promise<StackHistory> {
   const log = new DeploymentLog(now)
   const { changes, deployments } = log
@@ -108,16 +111,16 @@ export async function buildHistory(
       log.add(event, at)
     }
     if (page.readNext === undefined) return history
-    if (reach === 'all') continue
-    if (typeof reach === 'object') {
-      const time = reach.stateAt - LONGEST_DEPLOYMENT
+    if (pageLimit === 'all') continue
+    if (typeof pageLimit === 'object') {
+      const time = pageLimit.stateAt - LONGEST_DEPLOYMENT
       if (at >= time || !showsStateAt(time, history)) continue
     }
     const hasOutboxOrConsumer = [...stack.resources, ...changes].some(marksOutboxOrConsumer)
     const needsOlderEvents =
       now - at < RECENT ||
       (hasOutboxOrConsumer && (pageCount < USUAL_PAGES || lacksEarlierState(changes, now)))
-    if (!needsOlderEvents || pageCount >= MAX_PAGES[typeof reach === 'object' ? 'usual' : reach])
+    if (!needsOlderEvents || pageCount >= MAX_PAGES[typeof pageLimit === 'object' ? 'usual' : pageLimit])
       return { ...history, cutAt: hasOutboxOrConsumer || needsOlderEvents ? at : undefined }
   }
 }

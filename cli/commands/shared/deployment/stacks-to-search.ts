@@ -111,7 +111,7 @@ class StackSearch {
     try {
       await stack(name).catch(async (error: unknown) => {
         if (!isDenied(error)) throw error
-        await history(name, { now: systemClock.now(), reach: 'glance' })
+        await history(name, { now: systemClock.now(), pageLimit: 'glance' })
       })
     } catch (error) {
       if (isNoStack(error)) return

@@ -17,7 +17,7 @@ import { type ConsumerSearch, findConsumers, withoutPresumed } from './find-cons
 import { unfoundStacks } from './named-stacks.js'
 import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { normalizePhysicalId, StackHistories } from './stack-histories.js'
-import { parseStackName, type Reach, type StackHistory } from './stack-history.js'
+import { type PageLimit, parseStackName, type StackHistory } from './stack-history.js'
 import { isWorthReporting } from './stacks-to-search.js'
 import {
   buildSubscription,
@@ -38,7 +38,7 @@ interface SubscriptionSearch {
   /** Another stack to search. With `consumer`, that consumer must be in this stack. */
   readonly consumerStack?: string
   /** With `{ stateAt }`, the subscriptions say nothing about earlier times. With less, only today's patterns count. @default 'all' */
-  readonly reach?: Reach['reach']
+  readonly pageLimit?: PageLimit
 }
 
 interface UnreadHistory {
@@ -139,14 +139,14 @@ export async function readSubscriptions(
 /** Reads the outbox's stack, and the stack that the user named. @throws CliError */
 async function readRequiredStacks(
   deployment: Deployment,
-  { now, reach = 'all', consumerStack }: SubscriptionSearch,
+  { now, pageLimit = 'all', consumerStack }: SubscriptionSearch,
 ): Promise<StackHistories> {
   const { outbox } = deployment
   if (outbox.stack === undefined)
     throw new CliError(
       'Cannot tell what the consumers are subscribed to without their stack. Use --stack <name>',
     )
-  const stacks = new StackHistories(deployment, { now, reach })
+  const stacks = new StackHistories(deployment, { now, pageLimit })
   for (const stack of [outbox.stack, consumerStack ?? outbox.stack])
     await stacks.read(stack).catch((error: unknown) => {
       throw explainUnreadable(`stack ${stack}`, error)

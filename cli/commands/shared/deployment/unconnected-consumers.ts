@@ -21,14 +21,14 @@ import type { Deployment } from './deployment.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
 import { mayTakeSources } from './sources.js'
 import { type ConsumerConstruct, listConsumerConstructs, listPrefixes } from './stack-constructs.js'
-import type { Reach } from './stack-history.js'
+import type { HistoryOptions } from './stack-history.js'
 import type { ConsumerStack, StackRelation, Unsearched } from './stacks-to-search.js'
 
 interface Candidate extends ConsumerConstruct {
   readonly stack: StackContents
   readonly relation: StackRelation
   /** How far to search the stack's events for the consumer's route. */
-  readonly reach: Reach
+  readonly historyOptions: HistoryOptions
 }
 
 interface UnconnectedConsumers {
@@ -43,7 +43,7 @@ export async function findUnconnected(
   deployment: Deployment,
   stacks: readonly ConsumerStack[],
   connected: FoundConsumers,
-  reach: Reach,
+  historyOptions: HistoryOptions,
 ): Promise<UnconnectedConsumers> {
   const found: UnconnectedConsumers = { routes: [], constructs: [], unsearched: [] }
   for (const { name, relation, contents } of stacks) {
@@ -52,7 +52,7 @@ export async function findUnconnected(
         ...construct,
         stack,
         relation,
-        reach,
+        historyOptions,
       })),
     )
     const isBesideOnlyOutbox =

@@ -9,13 +9,18 @@ import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import type { Deployment } from '../deployment/deployment.js'
 import type { ConsumerRoute } from '../deployment/routes.js'
-import { NESTED_STACK, parseStackName, type Reach, type StackHistory } from '../deployment/stack-history.js'
+import {
+  type HistoryOptions,
+  NESTED_STACK,
+  parseStackName,
+  type StackHistory,
+} from '../deployment/stack-history.js'
 import type { Unsearched } from '../deployment/stacks-to-search.js'
 import { findFormerInboxes, findFormerSources, findFormerTables, type Renamed } from './former-names.js'
 import { KINDS, type Leftover } from './leftover.js'
 import { findRetained } from './retained.js'
 
-export interface LeftoverSearch extends Reach {
+export interface LeftoverSearch extends HistoryOptions {
   readonly deployment: Deployment
   /** Today's consumers. One that cannot be read has only a route. */
   readonly routes: readonly ConsumerRoute[]

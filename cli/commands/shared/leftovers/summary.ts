@@ -11,7 +11,7 @@ import { isRecoverable } from './leftover.js'
  */
 export async function leftBehindText(deployment: Deployment, now: number): Promise<string | undefined> {
   const { clients, outbox } = deployment
-  const search = { deployment, now, routes: [], consumers: [], options: {}, reach: 'glance' } as const
+  const search = { deployment, now, routes: [], consumers: [], options: {}, pageLimit: 'glance' } as const
   const { leftovers = [] } = (await findLeftovers(search).catch(() => undefined)) ?? {}
   const counts: number[] = []
   for (const leftover of leftovers.filter((one) => isRecoverable(one) && one.kind !== 'source')) {

@@ -5,7 +5,7 @@ import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import { RULE } from '../../../../commands/shared/deployment/deployed-route.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
-import { FUNCTION, type Reach } from '../../../../commands/shared/deployment/stack-history.js'
+import { FUNCTION, type PageLimit } from '../../../../commands/shared/deployment/stack-history.js'
 
 const DAY = 86_400_000
 const NOW = 1_000 * DAY
@@ -37,8 +37,8 @@ function setUp(more: Readonly<Record<number, readonly object[] | undefined>>) {
   })
   const feedback = { note: vi.fn(), progress: vi.fn() }
   const { history } = createDeployment(clients, {} as OutboxResources, feedback)
-  const countCalls = async (reach: Reach['reach'], stack: string = 'Shop'): Promise<number> => {
-    await history(stack, { now: NOW, reach })
+  const countCalls = async (pageLimit: PageLimit, stack: string = 'Shop'): Promise<number> => {
+    await history(stack, { now: NOW, pageLimit })
     return api.commandCalls(DescribeStackEventsCommand).length
   }
   return { countCalls, feedback }

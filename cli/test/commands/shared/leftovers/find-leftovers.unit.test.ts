@@ -262,7 +262,7 @@ describe('a stack with years of events', () => {
       cutAt: NOW - 58 * DAY,
       queues: [],
     })
-    expect((await find({ Shop: { has, pages } }, { reach: 'all' })).queues).toHaveLength(1)
+    expect((await find({ Shop: { has, pages } }, { pageLimit: 'all' })).queues).toHaveLength(1)
   })
 
   it('is read for the last 35 days, however many pages they have', async () => {
