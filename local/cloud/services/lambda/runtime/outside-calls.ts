@@ -7,6 +7,7 @@ import { Socket } from 'node:net'
 import { setInterval as realInterval } from 'node:timers'
 import tls from 'node:tls'
 import type { WorkerTime } from '../../../time/worker/worker-time.js'
+import { type ConnectTarget, parseConnectArguments } from './connect-arguments.js'
 import type { OutsideAnswer, OutsideCall } from './runtime-message.js'
 import { failToConnect, refusal } from './stay-local.js'
 
@@ -16,15 +17,6 @@ const THIS_MACHINE = /^((.+\.)?localhost\.?|(::ffff:)?127(\.\d+){1,3}|\[?::1?\]?
 const KEEP_ALIVE_INTERVAL = 2 ** 30
 
 const realSetInterval = realInterval
-
-interface Target {
-  readonly host: string
-  readonly port: number
-  readonly timeout: number
-  /** Set if the caller wants TLS over a connection that it already has. */
-  readonly socket: unknown
-  readonly onConnect: (() => void) | undefined
-}
 
 /** Lets this worker's connections to other machines go out, with a warning. */
 export function warnOfOutsideCalls(warn: (text: string) => void): void {
@@ -75,17 +67,9 @@ export function redirectOutsideCalls(
   }
 }
 
-/** Reads the arguments of `Socket.connect` or `tls.connect`. Node's own modules wrap them in an array. */
-function findOutsideTarget(args: readonly unknown[]): Target | undefined {
-  const all = args.flat()
-  const [first, second] = all
-  const { host, port, path, timeout, socket } = {
-    ...(typeof first === 'object' ? {} : { port: first, host: second }),
-    ...Object(all.find((arg) => typeof arg === 'object')),
-  }
-  if (path || typeof host !== 'string' || THIS_MACHINE.test(host)) return undefined
-  const onConnect = all.find((arg): arg is () => void => typeof arg === 'function')
-  return { host, port: Number(port), timeout: timeout ?? 0, socket, onConnect }
+function findOutsideTarget(args: readonly unknown[]): ConnectTarget | undefined {
+  const target = parseConnectArguments(args)
+  return target === undefined || target.path || THIS_MACHINE.test(target.host) ? undefined : target
 }
 
 /** The bytes stay in this process, so they need no encryption and no certificate. */
@@ -108,7 +92,7 @@ function leaveOutTls(): void {
 function connectByMessages(
   socket: Socket,
   id: number,
-  { host, port, onConnect }: Target,
+  { host, port, onConnect }: ConnectTarget,
   post: (call: OutsideCall) => void,
 ): Socket {
   post({ kind: 'outside-open', id, host, port, isTls: 'encrypted' in socket })

@@ -1,6 +1,7 @@
 import childProcess from 'node:child_process'
 import { syncBuiltinESMExports } from 'node:module'
 import { Socket } from 'node:net'
+import { parseConnectArguments } from './connect-arguments.js'
 
 /** The domains of AWS's endpoints in its public partitions. https://docs.aws.amazon.com/general/latest/gr/rande.html */
 const AWS_DOMAIN = /(^|\.)(amazonaws\.(com|com\.cn|eu)|amazonwebservices\.(com\.cn|eu))$|\.aws$/
@@ -45,7 +46,7 @@ function refuseAwsHosts(functionName: string): void {
   const logged = new Set<string>()
   Socket.prototype.connect = new Proxy(Socket.prototype.connect, {
     apply(connect, socket: Socket, args: unknown[]) {
-      const host = hostOf(args)
+      const host = parseConnectArguments(args)?.host
       if (host === undefined || !isAwsHost(host)) return Reflect.apply(connect, socket, args)
       const error = refusal(
         `The local cloud stopped function ${functionName} from calling ${host}, which is the real AWS. ` +
@@ -65,13 +66,6 @@ export function failToConnect(socket: Socket, error: Error): Socket {
   Object.assign(socket, { connecting: true })
   setImmediate(() => socket.destroy(error))
   return socket
-}
-
-/** The arguments are `(options)` or `(port, host)`. Node's own modules wrap them in an array. */
-function hostOf(args: readonly unknown[]): string | undefined {
-  const [first, second] = args.flat()
-  const host = typeof first === 'object' && first !== null ? Reflect.get(first, 'host') : second
-  return typeof host === 'string' ? host : undefined
 }
 
 /** The CDK's `AwsCustomResource` runs `npm install` by default. If that fails, it uses the SDK that is already there. */
