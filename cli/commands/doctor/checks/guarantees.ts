@@ -4,7 +4,7 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { awsCommand } from '../../printed-command.js'
-import { hasStalledAlarm, type Notice } from '../../shared/aws/alarms.js'
+import { type AlarmActions, hasStalledAlarm } from '../../shared/aws/alarms.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import type { Consumer } from '../../shared/deployment/consumer.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
@@ -36,12 +36,12 @@ export const guarantees: Check<ConsumerContext> = {
       read,
       async ({ status, consumer }) => {
         if (consumer === null) return unknown(`${status.name}: cannot be read`)
-        const notices = alarms?.ofConsumer(consumer.deadLetterQueueUrl.split('/').at(-1) ?? '')
+        const alarmActions = alarms?.ofConsumer(consumer.deadLetterQueueUrl.split('/').at(-1) ?? '')
         return answerOf(`${status.name}: `, [
           ...handling(consumer),
           await deadLetters(consumer, context),
-          notifying(notices, CONSUMER_TOPIC),
-          ...stopping(notices),
+          notifying(alarmActions, CONSUMER_TOPIC),
+          ...stopping(alarmActions),
         ])
       },
       { concurrency: CONCURRENT_CONSUMERS },
@@ -114,9 +114,9 @@ async function deadLetters(
   return { text: `dead letters expire${when}`, fix: DECLARE }
 }
 
-function stopping(notices: readonly Notice[] = []): Part[] {
-  const areOurs = notices.some(({ alarm }) => alarm.endsWith('-consumer-dead-letters'))
-  if (!areOurs || hasStalledAlarm(notices)) return []
+function stopping(alarmActions: readonly AlarmActions[] = []): Part[] {
+  const areOurs = alarmActions.some(({ alarm }) => alarm.endsWith('-consumer-dead-letters'))
+  if (!areOurs || hasStalledAlarm(alarmActions)) return []
   return [
     {
       text: 'no alarm fires if it stops',
@@ -125,30 +125,30 @@ function stopping(notices: readonly Notice[] = []): Part[] {
   ]
 }
 
-/** @param notices undefined if the alarms cannot be read */
-function notifying(notices: readonly Notice[] | undefined, addTopic: string): Part {
-  if (notices === undefined) return { text: 'alarms cannot be read', isUnknown: true }
-  if (notices.length === 0) return { text: 'it has no alarms', fix: addTopic }
-  const silent = notices.filter(({ actions, isConditional }) => actions.length === 0 && !isConditional)
+/** @param alarmActions undefined if the alarms cannot be read */
+function notifying(alarmActions: readonly AlarmActions[] | undefined, addTopic: string): Part {
+  if (alarmActions === undefined) return { text: 'alarms cannot be read', isUnknown: true }
+  if (alarmActions.length === 0) return { text: 'it has no alarms', fix: addTopic }
+  const silent = alarmActions.filter(({ actions, isConditional }) => actions.length === 0 && !isConditional)
   if (silent.length > 0) {
     const muted = silent.filter(({ isMuted }) => isMuted).map(({ alarm }) => alarm)
     const names = silent.map(({ alarm }) => alarm).join(', ')
-    const isAll = silent.length === notices.length
+    const isAll = silent.length === alarmActions.length
     const addAction = isAll ? addTopic : `add an action to ${names}, or ${addTopic}`
     return {
       text: isAll
         ? 'alarms notify nobody'
-        : `nobody is notified by ${silent.length} of ${notices.length} alarms`,
+        : `nobody is notified by ${silent.length} of ${alarmActions.length} alarms`,
       fix:
         muted.length > 0
           ? awsCommand(`cloudwatch enable-alarm-actions --alarm-names ${muted.join(' ')}`)
           : addAction,
     }
   }
-  if (notices.some(({ isConditional }) => isConditional))
+  if (alarmActions.some(({ isConditional }) => isConditional))
     return { text: "alarms notify only if a composite alarm's rule allows it", isUnknown: true }
   const names = new Set(
-    notices.flatMap(({ actions }) => actions.map((arn) => arn.split(':').slice(5).join(':'))),
+    alarmActions.flatMap(({ actions }) => actions.map((arn) => arn.split(':').slice(5).join(':'))),
   )
   // The operators' grants do not allow reading a topic.
   return { text: `alarms go to ${[...names].sort().join(', ')} (subscribers not checked)` }

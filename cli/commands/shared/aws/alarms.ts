@@ -9,7 +9,7 @@ import type { AwsClients } from './clients.js'
 type Alarm = MetricAlarm | CompositeAlarm
 
 /** What happens when an alarm goes off. */
-export interface Notice {
+export interface AlarmActions {
   readonly alarm: string
   /** The ARNs of its enabled actions, and of those of the composite alarms that go off with it. */
   readonly actions: readonly string[]
@@ -30,8 +30,8 @@ interface WatchedOutbox {
 const STALLED = 'consumer-stalled'
 
 /** A consumer lacks this alarm if version 0.3.0 or earlier deployed it, or if its stack is full. */
-export function hasStalledAlarm(notices: readonly Notice[] = []): boolean {
-  return notices.some(({ alarm }) => alarm.endsWith(`-${STALLED}`))
+export function hasStalledAlarm(alarmActions: readonly AlarmActions[] = []): boolean {
+  return alarmActions.some(({ alarm }) => alarm.endsWith(`-${STALLED}`))
 }
 
 /** How an alarm's description names its outbox. `--stack=Name` must not match: that is a consumer's own stack. */
@@ -78,8 +78,8 @@ export class Alarms {
   }
 
   /** The alarms that the construct made for the outbox with this name. */
-  ofOutbox(name: string): Notice[] {
-    return this.#metric.filter((alarm) => ownerOf(alarm) === name).map((alarm) => this.#notice(alarm))
+  ofOutbox(name: string): AlarmActions[] {
+    return this.#metric.filter((alarm) => ownerOf(alarm) === name).map((alarm) => this.#findActions(alarm))
   }
 
   /** The threshold of this outbox's alarm `oldest-pending-age`, in seconds. Undefined if it has no such alarm. */
@@ -91,13 +91,13 @@ export class Alarms {
    * The construct's alarms for the consumer with this dead-letter queue. The user's own alarms on that queue count only
    * if they notify someone.
    */
-  ofConsumer(deadLetterQueueName: string): Notice[] {
+  ofConsumer(deadLetterQueueName: string): AlarmActions[] {
     const watching = this.#metric.filter((alarm) => watches(alarm, deadLetterQueueName))
     const owners = new Set<string | undefined>(watching.flatMap((alarm) => ownerOf(alarm) ?? []))
     const ours = this.#metric.filter((alarm) => owners.has(ownerOf(alarm)))
-    const theirs = watching.filter((alarm) => !ours.includes(alarm)).map((alarm) => this.#notice(alarm))
+    const theirs = watching.filter((alarm) => !ours.includes(alarm)).map((alarm) => this.#findActions(alarm))
     return [
-      ...ours.map((alarm) => this.#notice(alarm)),
+      ...ours.map((alarm) => this.#findActions(alarm)),
       ...theirs.filter(({ actions, isConditional }) => actions.length > 0 || isConditional),
     ]
   }
@@ -143,7 +143,7 @@ export class Alarms {
       }))
   }
 
-  #notice(alarm: Alarm): Notice {
+  #findActions(alarm: Alarm): AlarmActions {
     const actionsAbove = (isFollowed: (parent: Composite) => boolean): string[] => {
       // The loop also visits what it adds, and a set ends a circle of composite alarms.
       const reached = new Set([alarm])
