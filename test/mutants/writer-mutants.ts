@@ -87,4 +87,18 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
       'const item = { ...Put.Item, [REVISION]: { S: revision } }; const { Key, ...rest } = common; return { Put: { ...rest, Item: item, ...placeholders.members } }',
     killedBy: 'test/outbox/reads.serial-order.int.test.ts',
   },
+  {
+    without: 'refusing to commit after an inner `run` has failed',
+    file: 'lib/outbox/joined-work.ts',
+    text: 'joined.failure ??= { cause }',
+    instead: '',
+    killedBy: 'test/outbox/unit-of-work.unit.test.ts',
+  },
+  {
+    without: 'refusing to commit while an inner `run` is working',
+    file: 'lib/outbox/joined-work.ts',
+    text: 'joined.pending > 0',
+    instead: 'false',
+    killedBy: 'test/outbox/unit-of-work.unit.test.ts',
+  },
 ]

@@ -219,6 +219,7 @@ function warnOfUnusedTransaction(
     warnOnce(
       'OUTBOX_UNUSED_TRANSACTION',
       `The consumer \`${name}\` has \`effects: 'transaction'\`, but none of its handlers takes \`tx\`. Only writes through ` +
-        "`tx` happen exactly once, so its effects can repeat. Write through `tx`, or use `effects: 'outside'`",
+        "`tx` happen exactly once, so its effects can repeat. Write through `tx`, or use `effects: 'outside'`. " +
+        "But if a handler writes through an `OutboxUnitOfWork`, keep `'transaction'`: pass the option `outbox`, and declare the handler as `(event, _tx)`",
     )
 }
