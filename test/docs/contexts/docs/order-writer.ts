@@ -17,3 +17,8 @@ export const paymentReceived = defineEvent('PaymentReceived', {
   aggregateType: 'Order',
   schema: z.object({ cents: z.number() }),
 })
+export const productReserved = defineEvent('ProductReserved', {
+  version: 1,
+  aggregateType: 'Product',
+  schema: z.object({}),
+})
