@@ -1,4 +1,5 @@
 import { NotEmulated } from '../../core/errors.js'
+import { asRecord, recordsIn } from '../../core/json.js'
 import { isNameOnly, standInResource } from '../stand-ins/stand-in-resource.js'
 import type { TemplateResource } from './cloud-assembly.js'
 import type { CustomResourceToProvision, DeployedStack, PhysicalResource } from './deployed-stack.js'
@@ -6,6 +7,7 @@ import { type Deployment, providerOf } from './deployment.js'
 import type { TemplateEvaluation } from './evaluate-template.js'
 
 const NESTED_STACK = 'AWS::CloudFormation::Stack'
+export const TASK_DEFINITION = 'AWS::ECS::TaskDefinition'
 
 /** A resource as the template declares it. */
 export interface Wanted {
@@ -46,6 +48,11 @@ export async function runOrSkip(
       request = { ...request, properties: await deployment.imported.prepare(request) }
       return await run({ ...declared, request })
     }
+    // No container runs here, but `outbox local --as` uses its variables. So they are prepared like a function's.
+    if (type === TASK_DEFINITION) {
+      listContainerStandIns(declared, evaluation)
+      request = { ...request, properties: await deployment.imported.prepare(request) }
+    }
   } catch (error) {
     if (!(error instanceof NotEmulated)) throw error
     if (runs) reason = error.message
@@ -54,6 +61,13 @@ export async function runOrSkip(
     { ...declared, request },
     standInResource(request, { path: pathOf(declared), reason }, deployment),
   )
+}
+
+/** Lists the stand-ins in the variables of a task's containers, so that the user can set them. */
+function listContainerStandIns({ declaration, request }: Wanted, evaluation: TemplateEvaluation): void {
+  const containers = recordsIn(asRecord(declaration.Properties)['ContainerDefinitions'])
+  const variables = containers.map((container) => container['Environment'] ?? [])
+  evaluation.properties(request.logicalId, { ...declaration, Properties: { variables } }, true)
 }
 
 /** The whole service, or only this type if the service's other types run. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { devNull } from 'node:os'
 import { isRecord, type JsonRecord } from '../../../core/json.js'
 import type { AccessKey } from '../../../gateway/access-keys.js'
+import { sdkVariables } from '../../../gateway/sdk-variables.js'
 import {
   DEFAULT_MEMORY_MEGABYTES,
   DEFAULT_TIMEOUT_SECONDS,
@@ -125,7 +125,6 @@ export function functionVariables(
     configuration
   const logFormat = typeof loggingConfig['LogFormat'] === 'string' ? loggingConfig['LogFormat'] : 'Text'
   const logLevel = loggingConfig['ApplicationLogLevel']
-  const { accessKeyId, secretAccessKey } = access.credentialsOf(environmentId)
   return {
     LANG: 'en_US.UTF-8',
     PATH: '/usr/local/bin:/usr/bin/:/bin:/opt/bin',
@@ -134,8 +133,6 @@ export function functionVariables(
     _HANDLER: handler,
     LAMBDA_TASK_ROOT: taskRoot,
     AWS_EXECUTION_ENV: `AWS_Lambda_${runtime}`,
-    AWS_REGION: access.region,
-    AWS_DEFAULT_REGION: access.region,
     AWS_LAMBDA_FUNCTION_NAME: functionName,
     AWS_LAMBDA_FUNCTION_VERSION: '$LATEST',
     AWS_LAMBDA_FUNCTION_MEMORY_SIZE: String(memoryMegabytes),
@@ -144,13 +141,7 @@ export function functionVariables(
     AWS_LAMBDA_LOG_STREAM_NAME: logStreamName,
     AWS_LAMBDA_LOG_FORMAT: logFormat,
     ...(typeof logLevel === 'string' ? { AWS_LAMBDA_LOG_LEVEL: logLevel } : {}),
-    AWS_ACCESS_KEY_ID: accessKeyId,
-    AWS_SECRET_ACCESS_KEY: secretAccessKey,
-    AWS_ENDPOINT_URL: access.endpoint,
-    // Otherwise the SDK would read the developer's profile, which belongs to a real account.
-    AWS_CONFIG_FILE: devNull,
-    AWS_SHARED_CREDENTIALS_FILE: devNull,
-    AWS_EC2_METADATA_DISABLED: 'true',
+    ...sdkVariables(access.endpoint, access.region, access.credentialsOf(environmentId)),
     // Otherwise the SDK would warn about this machine's Node version, which is not the function's runtime.
     AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   }
