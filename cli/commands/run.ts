@@ -21,16 +21,17 @@ import { showCommand } from './show/command.js'
 import { skipCommand } from './skip/command.js'
 import { statusCommand } from './status/command.js'
 import { takeoverCommand } from './takeover/command.js'
-import { EXIT_CODE, type ExitCode, escapingTerminal, type Terminal } from './terminal.js'
+import { EXIT_CODE, escapingTerminal, type Terminal } from './terminal.js'
 import { verifyCommand } from './verify/command.js'
 
 /**
  * Runs the command that the arguments name.
  * @param args the command line, without the paths of Node and the script
+ * @returns one of `EXIT_CODE`, or the exit code of the command that `local --as` ran
  */
-export async function run(args: readonly string[], output: Terminal): Promise<ExitCode> {
-  let code: ExitCode = EXIT_CODE.done
-  const ended = (outcome: ExitCode): void => {
+export async function run(args: readonly string[], output: Terminal): Promise<number> {
+  let code: number = EXIT_CODE.done
+  const ended = (outcome: number): void => {
     code = outcome
   }
   const program = await outboxProgram(output, ended, args)
@@ -60,7 +61,7 @@ function setProfileVariable(profile: string | undefined): void {
  */
 export async function outboxProgram(
   output: Terminal,
-  ended: (code: ExitCode) => void,
+  ended: (code: number) => void,
   args: readonly string[],
 ): Promise<Command> {
   const terminal = escapingTerminal(output)

@@ -3,24 +3,28 @@ import type { Fault } from '../../../local/cloud/index.js'
 import { countArgument, regionArgument } from '../arguments.js'
 import { tidy } from '../input-text.js'
 import { collectAll, RepeatableOption } from '../repeated-flags.js'
-import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
+import type { Terminal } from '../terminal.js'
 import type { LocalOptions, Pairs } from './options.js'
 
 const MAX_PORT = 65_535
 
+const AS_EXAMPLE = 'outbox local --as Shop/Api/Task/web -- npm run dev'
+
 /**
- * `outbox local`: runs until ctrl-C.
+ * `outbox local`: runs until ctrl-C, or until the command of `--as` ends.
  *
  * @param args the whole command line. The parser for `--fault` loads several SDK clients, so that option is only added
  * when the arguments mention this command.
  */
 export async function localCommand(
   terminal: Terminal,
-  ended: (code: ExitCode) => void,
+  ended: (code: number) => void,
   args: readonly string[],
 ): Promise<Command> {
   const command = new Command('local')
     .description('Runs the synthesised app (cdk.out) on this machine until ctrl-C.')
+    .usage('[options] [--as <path> -- <command...>]')
+    .argument('[command...]', 'the program that --as runs, and its arguments')
     .option('--watch', 'synthesise the app in cdk.json, and apply every change to its handlers and stacks')
     .addOption(
       new RepeatableOption(
@@ -48,6 +52,11 @@ export async function localCommand(
       ),
     )
     .option('--iam', "enforce the template's permissions (default: every call is allowed)")
+    .option(
+      '--as <path>',
+      'run the command after -- with the variables and the role of this function or ECS container',
+      pathArgument,
+    )
     .option('--lambda-authorizers', "run your APIs' Lambda authorizers (default: every request passes)")
 
   if (args.includes('local')) await addFaultOption(command)
@@ -65,13 +74,36 @@ export async function localCommand(
     )
     .option('--no-console', 'do not start the web console')
     .option('--json', 'one JSON object per line')
-    .action(async (options: LocalOptions) => {
+    .action(async (words: readonly string[], options: LocalOptions) => {
+      const mistake = findCommandMistake(options.as, words, args)
+      if (mistake !== undefined) command.error(`error: ${mistake}, as in: ${AS_EXAMPLE}`)
       if (options.context !== undefined && options.watch === undefined)
         command.error('error: --context needs --watch. Without --watch, pass the context to `cdk synth`.')
       const { runUntilInterrupted } = await import('./local.js')
-      await runUntilInterrupted(options, terminal)
-      ended(EXIT_CODE.done)
+      ended(await runUntilInterrupted(options, words, terminal))
     })
+}
+
+/** @param words the arguments that belong to no flag */
+function findCommandMistake(
+  path: string | undefined,
+  words: readonly string[],
+  args: readonly string[],
+): string | undefined {
+  if (path === undefined)
+    return words.length === 0
+      ? undefined
+      : 'too many arguments. To run a command, add --as with a construct path'
+  // Without the separator, we would take the command's flags for ours.
+  const isSeparated = args.at(-words.length - 1) === '--'
+  return words[0] && isSeparated ? undefined : '--as needs a command after --'
+}
+
+function pathArgument(text: string): string {
+  const path = tidy(text)
+  if (path === '' || path.startsWith('--'))
+    throw new InvalidArgumentError(`Expected a construct path, as in: ${AS_EXAMPLE}`)
+  return path
 }
 
 async function addFaultOption(command: Command): Promise<void> {

@@ -15,6 +15,7 @@ export interface LocalOptions {
   readonly watch?: true
   readonly context?: Pairs
   readonly standIn?: Pairs
+  readonly as?: string
   readonly iam?: true
   readonly lambdaAuthorizers?: true
 }
