@@ -24,7 +24,7 @@ export async function localCommand(
   const command = new Command('local')
     .description('Runs the synthesised app (cdk.out) on this machine until ctrl-C.')
     .usage('[options] [--as <path> -- <command...>]')
-    .argument('[command...]', 'the program that --as runs, and its arguments')
+    .argument('[command...]', 'the program that --as runs, and its arguments; put them last, after --')
     .option('--watch', 'synthesise the app in cdk.json, and apply every change to its handlers and stacks')
     .addOption(
       new RepeatableOption(
