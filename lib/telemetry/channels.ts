@@ -1,0 +1,47 @@
+// Publishes when the user's code starts and ends, so that the local cloud can warn of mistakes in it. These channels are
+// internal. Their one subscriber is local/cloud/services/lambda/runtime/mistakes/outbox-runs.ts.
+// https://nodejs.org/api/diagnostics_channel.html
+
+import { channel } from 'node:diagnostics_channel'
+
+/** What the channels say about one run of a handler, or of a transaction's function. */
+export interface RunMessages {
+  readonly handler: { readonly signal: AbortSignal; readonly isLastTry: boolean }
+  readonly transaction: {
+    /** The writes and checks so far, without those of an inbox. */
+    readonly userActions: () => readonly UserAction[]
+    readonly hasRead: () => boolean
+  }
+}
+
+interface UserAction {
+  readonly TableName: string | undefined
+  readonly Item?: Readonly<Record<string, unknown>> | undefined
+  readonly ConditionExpression?: string | undefined
+}
+
+/**
+ * Calls `work`, and publishes its start and its end. Without a subscriber, it only calls `work`. Node's `tracePromise`
+ * would delay the result by a few ticks, so a write that is too late on AWS could be in time in a test.
+ */
+export function publishRun<Kind extends keyof RunMessages, Result>(
+  kind: Kind,
+  run: RunMessages[Kind],
+  work: () => Promise<Result> | Result,
+): Promise<Result> | Result {
+  const start = channel(`serverless-outbox.${kind}.start`)
+  if (!start.hasSubscribers) return work()
+  const end = (hasFailed: boolean): void =>
+    channel(`serverless-outbox.${kind}.end`).publish({ run, hasFailed })
+  try {
+    const result: Promise<Result> = start.runStores(run, () => Promise.resolve(work()))
+    result.then(
+      () => end(false),
+      () => end(true),
+    )
+    return result
+  } catch (error) {
+    end(true)
+    throw error
+  }
+}
