@@ -41,12 +41,17 @@ export function unknownEventsPage(): string {
   ].join('\n\n')
 }
 
-/** A member of the type `WarningCode`, and the comment above it. */
+const FILES_WITH_WARNINGS: readonly string[] = [
+  'lib/util/warn-once.ts',
+  'local/cloud/services/lambda/runtime/mistakes/mistakes.ts',
+]
+
+/** A member of a type of warning codes, and the comment above it. */
 const WARNING = /(?:\/\/ (.+)\n +)?\| '(OUTBOX_\w+)'/g
 
 /** @throws Error if a warning's code has no comment */
 export function warningsPage(): string {
-  const rows = [...readFileSync('lib/util/warn-once.ts', 'utf8').matchAll(WARNING)].map(
+  const rows = FILES_WITH_WARNINGS.flatMap((file) => [...readFileSync(file, 'utf8').matchAll(WARNING)]).map(
     ([, comment, code]) => {
       if (comment === undefined) throw new Error(`${code} needs a comment that says what happened`)
       return `| \`${code}\` | ${comment} |`
@@ -54,7 +59,7 @@ export function warningsPage(): string {
   )
   return [
     '# Warnings',
-    'This page lists the code of each Node warning of the type `OutboxWarning`. To hide one, run Node with `--disable-warning=CODE`.',
+    'This page lists the code of each Node warning of the type `OutboxWarning`. To hide one, run Node with `--disable-warning=CODE`. For a function, put that flag in its `NODE_OPTIONS`.',
     ['| code | what happened |', '| --- | --- |', ...rows.toSorted()].join('\n'),
   ].join('\n\n')
 }

@@ -6,6 +6,7 @@ import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { enginesOf, isRunning } from '../../../../local/test/support/processes.js'
 import { QUEUES, TABLE } from '../../../../local/test/support/templates.js'
+import { workloadResources } from '../../../../local/test/support/workload-template.js'
 import { writeAssembly } from '../../../../local/test/support/write-assembly.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { readRunningCloud } from '../../../commands/running-cloud.js'
@@ -22,7 +23,7 @@ interface Started {
 function startCli(...args: readonly string[]): Started {
   const child = spawn(process.execPath, ['--import', 'tsx', 'bin/outbox.ts', ...args], {
     stdio: ['ignore', 'pipe', 'pipe'],
-    env: { ...process.env, NODE_NO_WARNINGS: '1', DYNAMODB_ENDPOINT: '', TZ: 'America/New_York' },
+    env: { ...process.env, NODE_NO_WARNINGS: '', DYNAMODB_ENDPOINT: '', TZ: 'America/New_York' },
   })
   const lines: string[] = []
   let rest = ''
@@ -220,6 +221,26 @@ describe('outbox local', () => {
     expect(running.lines.filter((line) => line.includes('TZ is set'))).toEqual([
       expect.stringMatching(/^TZ is set on Shop\/First, Shop\/Second, but .*America\/New_York/),
     ])
+  })
+
+  it("prints a function's OutboxWarning only once", async () => {
+    const ZipFile = `process.emitWarning('A mistake', { type: 'OutboxWarning', code: 'OUTBOX_MISTAKE' })
+      exports.handler = async () => {}`
+    const { Reader, ...others } = workloadResources()
+    const Properties = { ...Object(Reader).Properties, FunctionName: 'reader', Code: { ZipFile } }
+    const Resources = { ...others, Reader: { Type: 'AWS::Lambda::Function', Properties } }
+    const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources } } } })
+    onTestFinished(assembly.remove)
+    const running = startCli('local', '--no-console', '--assembly', assembly.directory)
+    const [, endpoint] = /AWS_ENDPOINT_URL=(\S+)/.exec(await running.line('AWS_ENDPOINT_URL=')) ?? []
+    const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
+    await new LambdaClient({ endpoint, region: 'us-east-1', credentials }).send(
+      new InvokeCommand({ FunctionName: 'reader' }),
+    )
+    await running.line('A mistake')
+    running.child.kill('SIGINT')
+    await running.exitCode
+    expect(running.lines.filter((line) => line.includes('A mistake'))).toHaveLength(1)
   })
 
   it('fails if a fault names a caller that does not exist', async () => {

@@ -84,8 +84,8 @@ export type RuntimeMessage =
   | { readonly kind: 'ready'; readonly takesCallback: boolean }
   | { readonly kind: 'init-error'; readonly error: ErrorReport }
   | { readonly kind: 'log'; readonly text: string; readonly isStderr: boolean }
-  /** The text continues a sentence that begins with the function's name. */
-  | { readonly kind: 'warning'; readonly text: string }
+  /** The text continues a sentence that begins with the function's name. Only an `OutboxWarning` has a code. */
+  | { readonly kind: 'warning'; readonly text: string; readonly code: string | undefined }
   | { readonly kind: 'idle'; readonly id: number; readonly due?: number }
   | { readonly kind: 'response'; readonly requestId: string; readonly payload: string }
   | { readonly kind: 'error'; readonly requestId: string; readonly error: ErrorReport }

@@ -1,0 +1,26 @@
+// A test's output shows neither a function's log nor `cloud.warnings()`, but it shows the warnings of its own process.
+
+/** Read from the log, so that a warning which the function has disabled stays hidden. */
+const LOGGED_WARNING = /^\(node:\d+\) \[(OUTBOX_\w+)\] OutboxWarning: (.+?)\.?$/
+
+/** @param message names the function, and has no full stop at its end */
+export function emitOutboxWarning(code: string, message: string): void {
+  process.emitWarning(
+    `${message}. If you meant it, add \`--disable-warning=${code}\` to this function's NODE_OPTIONS.`,
+    { type: 'OutboxWarning', code },
+  )
+}
+
+type OnLogLine = (logged: { readonly functionName: string; readonly line: string }) => void
+
+/** Returns a listener that repeats each `OutboxWarning` of a function's log in this process, once for all cold starts. */
+export function repeatLoggedWarnings(): OnLogLine {
+  const repeated = new Set<string>()
+  return ({ functionName, line }) => {
+    const [, code, text] = LOGGED_WARNING.exec(line) ?? []
+    if (code === undefined) return
+    const message = `Function ${functionName} logged: ${text}`
+    if (!repeated.has(message)) emitOutboxWarning(code, message)
+    repeated.add(message)
+  }
+}

@@ -1,0 +1,89 @@
+// Reports a function's HTTP calls, whether it makes them with `fetch` or with `node:http`.
+
+import { subscribe } from 'node:diagnostics_channel'
+import { ClientRequest } from 'node:http'
+
+export interface HttpCall {
+  readonly method: string
+  readonly host: string
+  /** Without the query. */
+  readonly path: string
+  /** By their names in lower case. */
+  readonly headers: ReadonlyMap<string, string>
+  /** Only for `node:http`, and only what the caller passed to `end`. The AWS SDK passes its whole body there. */
+  readonly body?: unknown
+}
+
+/** The status is undefined if the call has ended without a response. */
+export type OnEnd = (status: number | undefined) => void
+
+/** https://github.com/nodejs/undici/blob/main/docs/docs/api/DiagnosticsChannel.md */
+interface UndiciRequest {
+  readonly method: string
+  readonly origin: string | URL
+  readonly path: string
+  /** Names and values in turn. Older versions, which a function may bundle, have the lines of text. */
+  readonly headers: readonly unknown[] | string
+}
+
+interface EndMessage {
+  readonly request: object
+  readonly response?: { readonly statusCode: number }
+}
+
+const END_CHANNELS: readonly string[] = [
+  'undici:request:headers',
+  'undici:request:error',
+  'http.client.response.finish',
+  'http.client.request.error',
+]
+
+/** `onCall` runs in the caller's asynchronous context. */
+export function watchHttpCalls(onCall: (call: HttpCall) => OnEnd | undefined): void {
+  const open = new WeakMap<object, OnEnd | undefined>()
+  subscribe('undici:request:create', (message) => {
+    const { request } = message as { readonly request: UndiciRequest }
+    open.set(request, onCall(fromUndici(request)))
+  })
+  // Node's channel has no body, and reports a request only once it has a socket.
+  ClientRequest.prototype.end = new Proxy(ClientRequest.prototype.end, {
+    apply(end, request: ClientRequest, args: unknown[]) {
+      if (!request.writableEnded) open.set(request, onCall(fromNode(request, args[0])))
+      return Reflect.apply(end, request, args)
+    },
+  })
+  for (const name of END_CHANNELS)
+    subscribe(name, (message) => {
+      const { request, response } = message as EndMessage
+      open.get(request)?.(response?.statusCode)
+      open.delete(request)
+    })
+}
+
+function fromUndici({ method, origin, path, headers }: UndiciRequest): HttpCall {
+  const pairs =
+    typeof headers === 'string'
+      ? headers.split('\r\n').map((line) => line.split(': '))
+      : headers.flatMap((name, index) => (index % 2 === 0 ? [[name, headers[index + 1]]] : []))
+  const host = URL.parse(String(origin))?.hostname ?? 'an unknown host'
+  return { method, host, path: withoutQuery(path), headers: toHeaders(pairs) }
+}
+
+function fromNode(request: ClientRequest, body: unknown): HttpCall {
+  const { method, host, path } = request
+  return {
+    method,
+    host,
+    path: withoutQuery(path),
+    headers: toHeaders(Object.entries(request.getHeaders())),
+    body,
+  }
+}
+
+function withoutQuery(path: string): string {
+  return path.replace(/\?.*/, '')
+}
+
+function toHeaders(pairs: readonly (readonly unknown[])[]): HttpCall['headers'] {
+  return new Map(pairs.map(([name, value]) => [String(name).toLowerCase(), String(value)]))
+}

@@ -1,0 +1,119 @@
+// Warns of code around `tx` that can repeat or lose an effect. The outbox says when a transaction or a handler runs, and
+// Node reports each HTTP call. A call belongs to the run in whose asynchronous context it starts.
+
+import {
+  awsOperationOf,
+  type Effect,
+  findEffect,
+  isFailure,
+  nameTableCall,
+  parseTableInput,
+  type TableInput,
+} from './effects.js'
+import { type OnEnd, watchHttpCalls } from './http-calls.js'
+import { followRuns, type Run } from './outbox-runs.js'
+
+/** Users pass these to `--disable-warning`, so they must not change. The reference shows each one's comment. */
+type MistakeCode =
+  // In the local cloud, a transaction made a call that has an effect and no idempotency key.
+  | 'OUTBOX_CALL_IN_TRANSACTION'
+  // In the local cloud, a handler returned although its call had failed.
+  | 'OUTBOX_FAILED_CALL'
+  // In the local cloud, a handler returned without waiting for its call.
+  | 'OUTBOX_UNAWAITED_CALL'
+  // In the local cloud, a handler made a call without an idempotency key after its time was up.
+  | 'OUTBOX_LATE_CALL'
+  // In the local cloud, a transaction read an item with its own client, and put it without a condition.
+  | 'OUTBOX_UNGUARDED_READ'
+
+/** Each continues a sentence such as "Function Mailer sent a POST to api.mail.test". */
+const ADVICE: Readonly<Record<MistakeCode, string>> = {
+  OUTBOX_CALL_IN_TRANSACTION:
+    'inside a transaction. That call repeats whenever the transaction runs again, and its effect stays if the commit ' +
+    "fails. Write through `tx`, and leave other effects to a consumer with `effects: 'outside'`",
+  OUTBOX_FAILED_CALL:
+    'that failed, but the handler returned, so the event counts as handled. `fetch` and some SDKs do not throw for ' +
+    'an error: check the result, and let the handler throw',
+  OUTBOX_UNAWAITED_CALL:
+    'without waiting for it. The event counts as handled even if the call fails, or Lambda freezes it. Add `await`, ' +
+    'and use `for … of` instead of `forEach(async …)`',
+  OUTBOX_LATE_CALL:
+    'from a handler that was still running after its time was up, so each try can have the effect. Pass ' +
+    "`deliveryOf(event).signal` to the call, or turn off the client's own retries and give it a timeout",
+  OUTBOX_UNGUARDED_READ:
+    'with its own client, and put the item back without a condition. That overwrites any change in between. Read the ' +
+    'item with `tx.get`',
+}
+
+interface StartedEffect extends Effect {
+  /** What the handler could know when it returned. */
+  result: 'unanswered' | 'failed' | 'succeeded'
+}
+
+type HandlerRun = Run<'handler', StartedEffect>
+type TransactionRun = Run<'transaction', TableInput>
+type Report = (code: MistakeCode, call: string) => void
+
+/** Call this before the function's code loads. @param warn gets a text that follows the function's name */
+export function warnOfMistakes(warn: (text: string, code: string) => void): void {
+  const disabled: readonly string[] =
+    process.env['NODE_OPTIONS']?.match(/(?<=--disable-warning[= ]"?)\w+/g) ?? []
+  const report: Report = (code, call) => {
+    if (!disabled.includes(code) && !disabled.includes('OutboxWarning'))
+      warn(`sent ${call} ${ADVICE[code]}`, code)
+  }
+  const currentTransaction = followRuns('transaction', (run: TransactionRun) => checkReads(run, report))
+  const currentHandler = followRuns('handler', (run: HandlerRun) => checkResults(run, report))
+  watchHttpCalls((call) => {
+    const transaction = currentTransaction()
+    const handler = currentHandler()
+    if (transaction === undefined && handler === undefined) return undefined
+    const effect = findEffect(call)
+    if (transaction?.state === 'running') {
+      if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
+      if (awsOperationOf(call) === 'GetItem') transaction.calls.push(parseTableInput(call))
+    }
+    return handler && effect && noteEffect(handler, effect, report)
+  })
+}
+
+function noteEffect(handler: HandlerRun, effect: Effect, report: Report): OnEnd {
+  const isOutOfTime = handler.state === 'running' && handler.message.signal.aborted
+  if (isOutOfTime && effect.isUnkeyed) report('OUTBOX_LATE_CALL', effect.name)
+  const started: StartedEffect = { ...effect, result: 'unanswered' }
+  handler.calls.push(started)
+  if (handler.state === 'returned') checkResults(handler, report)
+  return (status) => {
+    if (handler.state === 'running') started.result = isFailure(status) ? 'failed' : 'succeeded'
+  }
+}
+
+/** Reports the effects of a handler that has returned, unless one has succeeded. That one may be a retry or a fallback. */
+function checkResults({ message, calls }: HandlerRun, report: Report): void {
+  // On its last try, a handler may give up on purpose.
+  if (message.isLastTry) return
+  // Saving "sent" in a table must not hide that the sending failed.
+  const outside = calls.filter(({ isTableWrite }) => !isTableWrite)
+  const effects = outside.length > 0 ? outside : calls
+  if (effects.some(({ result }) => result === 'succeeded')) return
+  for (const { name, result } of effects)
+    report(result === 'failed' ? 'OUTBOX_FAILED_CALL' : 'OUTBOX_UNAWAITED_CALL', name)
+}
+
+/** Reports each item that a transaction has read with the user's own client, and then put. */
+function checkReads({ message, calls: reads }: TransactionRun, report: Report): void {
+  const actions = message.userActions()
+  // One item can be the lock for several, so any `tx.get` or condition counts.
+  const mayBeGuarded = message.hasRead() || actions.some(({ ConditionExpression }) => ConditionExpression)
+  if (mayBeGuarded) return
+  for (const read of reads) {
+    const isPut = actions.some(
+      ({ TableName, Item }) => TableName === read.TableName && Item && hasKey(Item, read),
+    )
+    if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall('GetItem', read))
+  }
+}
+
+function hasKey(item: Readonly<Record<string, unknown>>, { Key = {} }: TableInput): boolean {
+  return Object.entries(Key).every(([name, { S, N }]) => String(item[name]) === (S ?? N))
+}
