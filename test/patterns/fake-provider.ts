@@ -30,6 +30,8 @@ interface FailureOptions {
 type Effect = Readonly<Record<string, unknown>>
 
 export class FakeProvider {
+  /** The status that a new charge gets. */
+  chargeStatus = 'succeeded'
   readonly #now: () => number
   readonly #effects = new Map<string, { kind: string; at: number; effect: Effect }>()
   readonly #keys = new Map<string, { at: number; body: string; effect: Effect }>()
@@ -47,6 +49,13 @@ export class FakeProvider {
   /** When an effect happened, on the cloud's clock. */
   timeOf({ id }: Effect): Date {
     return new Date(this.#effects.get(String(id))?.at ?? Number.NaN)
+  }
+
+  /** Changes an effect's status. A repeat with its key still gets the first answer. */
+  settle({ id }: Effect, status: string): void {
+    const stored = this.#effects.get(String(id))
+    if (stored === undefined) throw new Error(`There is no effect with the ID ${id}`)
+    stored.effect = { ...stored.effect, status }
   }
 
   fail(kind: string, options: FailureOptions = {}): Failure {
@@ -83,7 +92,11 @@ export class FakeProvider {
     const first = this.#keys.get(key)
     if (first !== undefined && at < first.at + KEY_LIFETIME)
       return first.body === body ? Response.json(first.effect) : Response.json({}, { status: 409 })
-    const effect = { ...JSON.parse(body), id: randomUUID() }
+    const effect = {
+      ...JSON.parse(body),
+      id: randomUUID(),
+      ...(kind === 'charges' && { status: this.chargeStatus }),
+    }
     this.#effects.set(effect.id, { kind, at, effect })
     this.#keys.set(key, { at, body, effect })
     return Response.json(effect)

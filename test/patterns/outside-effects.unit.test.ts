@@ -180,6 +180,46 @@ describe('the payment recipe', () => {
     expect(renewal.count()).toEqual(PAID_ONCE)
   })
 
+  it.each(['failed', 'canceled', 'requires_payment_method'])(
+    'saves a charge with the status %s as declined',
+    async (status) => {
+      const renewal = await setUpRenewal()
+      renewal.provider.chargeStatus = status
+      await deliver(charger, renewal.due)
+      expect(renewal.published('RenewalSettled')).toMatchObject([{ data: { outcome: 'declined' } }])
+      expect(renewal.count().paidMonths).toBe(0)
+    },
+  )
+
+  it.each([
+    ['pending', 'succeeded', 'paid'],
+    ['processing', 'failed', 'declined'],
+  ])('saves nothing while a charge is %s, and saves it after it has %s', async (first, last, outcome) => {
+    const renewal = await setUpRenewal()
+    renewal.provider.chargeStatus = first
+    await expect(deliver(charger, renewal.due)).rejects.toThrow(first)
+    vi.setSystemTime(Date.now() + 3 * DAY)
+    await expect(deliver(charger, renewal.due)).rejects.toThrow(first)
+    expect(renewal.count()).toEqual({ charges: 1, paidMonths: 0, RenewalSettled: 0 })
+
+    for (const charge of renewal.provider.effects('charges')) renewal.provider.settle(charge, last)
+    await deliver(charger, renewal.due)
+    expect(renewal.published('RenewalSettled')).toMatchObject([{ data: { outcome } }])
+    expect(renewal.count()).toMatchObject({ charges: 1, paidMonths: outcome === 'paid' ? 1 : 0 })
+  })
+
+  it('finds the successful charge among declined ones', async () => {
+    const renewal = await setUpRenewal()
+    const body = JSON.stringify({ reference: renewal.due.eventId })
+    for (const status of ['failed', 'succeeded', 'canceled']) {
+      renewal.provider.chargeStatus = status
+      await renewal.provider.answer(new Request(`${PROVIDER_URL}/charges`, { method: 'POST', body }))
+    }
+    vi.setSystemTime(Date.now() + 3 * DAY)
+    await deliver(charger, renewal.due)
+    expect(renewal.count()).toEqual({ ...PAID_ONCE, charges: 3 })
+  })
+
   it('counts one paid month if a second try overtakes a slow one', async () => {
     const renewal = await setUpRenewal()
     renewal.duringNextCall(() => deliver(charger, renewal.due))
