@@ -1,6 +1,6 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
-import { createConsumer, type EventWithoutOrder } from 'serverless-outbox'
+import { createConsumer, deliveryOf, type EventWithoutOrder } from 'serverless-outbox'
 import { audit } from './consumers.js'
 
 // Permanently stores every order event as it was published, including types that are added later.
@@ -13,13 +13,8 @@ const TableName = process.env['AUDIT_TABLE_NAME'] ?? ''
 export const handler = createConsumer(audit, { '*': record })
 
 /** A duplicate changes only `arrivals`, which counts the deliveries. */
-async function record({
-  eventId,
-  eventType,
-  aggregateId,
-  occurredAt,
-  data,
-}: EventWithoutOrder): Promise<void> {
+async function record(event: EventWithoutOrder): Promise<void> {
+  const { eventId, eventType, aggregateId, occurredAt, data } = event
   await client.send(
     new UpdateCommand({
       TableName,
@@ -36,5 +31,6 @@ async function record({
         ':now': new Date().toISOString(),
       },
     }),
+    { abortSignal: deliveryOf(event).signal },
   )
 }

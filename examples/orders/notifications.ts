@@ -1,12 +1,12 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
-import { createConsumer, PermanentError } from 'serverless-outbox'
+import { createConsumer, deliveryOf, PermanentError } from 'serverless-outbox'
 import * as z from 'zod'
 import { notifications } from './consumers.js'
 
 // Sends a thank-you email for each payment. The inbox records the event before and after sending, so the email is sent
-// once, unless a crash or an error comes in between. The mail service gets a key, so it can detect that duplicate.
+// once, unless a crash, an error or a timeout comes in between. The mail service gets a key to detect that duplicate.
 
 // Without time-outs, a call that gets no response hangs until the function's time is up.
 const requestHandler = { connectionTimeout: 10_000, socketTimeout: 2_000 }
@@ -16,12 +16,15 @@ const QueueUrl = process.env['MAIL_QUEUE_URL'] ?? ''
 const TableName = process.env['ADDRESS_TABLE_NAME'] ?? ''
 
 export const handler = createConsumer(notifications, {
-  OrderPaid: async ({ eventId, aggregateId: orderId, data }) => {
+  OrderPaid: async (event) => {
+    const { eventId, aggregateId: orderId, data } = event
     const to = await specialAddress(orderId)
     // The prefix keeps this email apart from any other that the same event causes.
     const idempotencyKey = `thank-you-${eventId}`
     const mail = { template: 'thank-you', orderId, to, total: data.total, idempotencyKey }
-    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(mail) }))
+    const command = new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(mail) })
+    // The signal keeps a try that has run out of time from sending the email later.
+    await queues.send(command, { abortSignal: deliveryOf(event).signal })
   },
 })
 

@@ -52,7 +52,12 @@ function deliveries(): WeakMap<object, Delivery> {
  * @example
  * ```ts
  * export const handler = createConsumer(mail, {
- *   OrderPaid: (event) => fetch(url, { signal: deliveryOf(event).signal }),
+ *   OrderPaid: async (event) => {
+ *     const { signal } = deliveryOf(event)
+ *     const headers = { 'Idempotency-Key': `receipt-${event.eventId}` }
+ *     const response = await fetch(url, { method: 'POST', headers, body: event.aggregateId, signal })
+ *     if (!response.ok) throw new Error(`The mail service answered ${response.status}`)
+ *   },
  * })
  * ```
  */
