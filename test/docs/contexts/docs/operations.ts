@@ -1,13 +1,4 @@
 import type { Topic } from 'aws-cdk-lib/aws-sns'
-import { defineConsumer } from 'serverless-outbox'
-import { orderPlaced } from './guide/03-consume.js'
 
-export { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-export { TransactionalOutbox } from 'serverless-outbox/cdk'
-export { mailFunction } from './guide/03-consume.js'
-export { shipping, shippingFunction } from './guide/08-deploy.js'
-export { yourProps } from './guide/09-change.js'
-export const mail = defineConsumer('Mail', { events: [orderPlaced], effects: 'outside' })
+export { copyBack } from '../../../../examples/recipes/copy-back/copy-back.js'
 export declare const topic: Topic
-export declare const tableArn: string
-export declare const tableStreamArn: string
