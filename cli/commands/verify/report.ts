@@ -207,7 +207,7 @@ function whyNothing({ events, consumers }: Verification): string {
 }
 
 const RECORDS_ONLY: string =
-  'Only the inbox was checked. If you have restored it from a backup, an effect such as an email can happen again.'
+  'Only the inbox was checked. If you have restored it from an older backup, an effect such as an email can happen again.'
 
 /** Code beside `createConsumer` usually takes whole types, and light traffic can hide it from the metrics. */
 function noRecordsWarning(type: string): string {

@@ -22,12 +22,15 @@ export const tableExists: Check = {
       const { TableStatus } = await table()
       return TableStatus === 'ACTIVE' || TableStatus === 'UPDATING'
         ? ok(`${tableName} is ${TableStatus}`)
-        : problem(`${tableName} is ${TableStatus}`, 'wait until it is ACTIVE, or restore it')
+        : problem(
+            `${tableName} is ${TableStatus}`,
+            'wait until it is ACTIVE, or see docs/operations.md#restore-from-a-backup',
+          )
     } catch (error) {
       if (!isNotFound(error)) throw error
       return problem(
         `There is no table ${tableName}`,
-        'check --table and --region; if the table was deleted, restore a backup under its old name',
+        `check --table and --region; if the table was deleted, restore its last backup, ${tableName}$DeletedTableBackup, under its old name; see docs/operations.md#restore-a-deleted-table`,
       )
     }
   },
@@ -67,7 +70,7 @@ export const tableTtl: Check = {
     if (status !== 'ENABLED' && status !== 'ENABLING')
       return problem(
         `It is ${status}: published events never expire`,
-        `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}`,
+        `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table`,
       )
     return there === ttlAttribute
       ? ok(`enabled on ${ttlAttribute}`)

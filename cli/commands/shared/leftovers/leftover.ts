@@ -79,13 +79,11 @@ export function recoverText(leftover: Leftover, flags: readonly string[] = []): 
 }
 
 /**
- * Every message that offers to recover from a former table needs this warning. A restore from a backup also makes a new
- * table, and the stack's events don't say why the table changed. The former one then holds what the restore undid.
+ * Every message that offers to recover from a former table needs this warning. The app may have switched to a restored
+ * backup, and the stack's events don't say why the table changed. The former one then holds what the switch undid.
  */
 export function withRestoreWarning(text: string, { kind, inboxes }: Leftover): string {
-  const start = `${text}. If you restored the table from a backup, don't recover`
-  if (kind === 'table')
-    return `${start} these events, because the restore may have undone their changes: see docs/operations.md#restore-from-a-backup`
-  if (inboxes === undefined || inboxes.former.tableName === inboxes.current.tableName) return text
-  return `${start} this inbox, unless it records outside effects such as emails, or its handler decides by the restored data. Replay the events in all other cases: see docs/operations.md#repair-a-consumer-after-a-restore`
+  const isAnotherTable = kind === 'table' || inboxes?.former.tableName !== inboxes?.current.tableName
+  if (!isAnotherTable) return text
+  return `${text}. If you have switched to a restored backup, recovering can do harm, so first read docs/from-an-older-backup.md#if-you-have-already-switched-tables`
 }
