@@ -39,7 +39,9 @@ It exits with 1 if something failed, if it refused or stopped early, and in thes
 | \`erase\` | its report says \`not reached\`: an event was not erased, or may still reach a handler |
 | \`archive cat\` | a line is invalid, unless you pass \`--skip-malformed\` |
 | \`contracts\` | a change is incompatible, or \`--check\` finds a file missing or out of date |
-| \`accept\` | a requirement did not pass, or the clean-up left a resource behind |`
+| \`accept\` | a requirement did not pass, or the clean-up left a resource behind |
+
+If the program of \`local --as\` ends by itself, \`local\` exits with that program's code.`
 
 /** The page with each command's synopsis, description and flags, from the declarations that `--help` prints. */
 export async function commandsPage(): Promise<string> {
@@ -79,7 +81,10 @@ function commandBlock(command: Command, shared: readonly Option[]): string {
     return [argument.required ? `<${name}>` : `[${name}]`, help.argumentDescription(argument)] as const
   })
   const required = own.filter(({ mandatory }) => mandatory).map(({ flags }) => flags)
-  const synopsis = ['outbox', nameOf(command), ...terms.map(([term]) => term), ...required, '[flags]']
+  // What follows `--` must come after the flags, as the command's own usage shows.
+  const usage = command.usage().replace('[options]', '[flags]')
+  const words = usage.includes(' -- ') ? [usage] : [...terms.map(([term]) => term), ...required, '[flags]']
+  const synopsis = ['outbox', nameOf(command), ...words]
   const rows = [...terms, ...own.map(flagRow)]
   return [
     `\`\`\`text\n${synopsis.join(' ')}\n\`\`\``,
