@@ -51,7 +51,7 @@ async function resultOf(id: string) {
 function atNextCommit(id: string, replace: Parameters<typeof cloud.intercept>[0]): void {
   let isDone = false
   onTestFinished(() => void expect(isDone).toBe(true))
-  cloud.intercept((call, next) => {
+  cloud.intercept((call, next, signal) => {
     if (
       isDone ||
       call.operation !== 'TransactWriteItems' ||
@@ -59,7 +59,7 @@ function atNextCommit(id: string, replace: Parameters<typeof cloud.intercept>[0]
     )
       return next()
     isDone = true
-    return replace(call, next)
+    return replace(call, next, signal)
   })
 }
 
