@@ -38,7 +38,10 @@ export async function dailyLoop({ log, isTiny }: BenchRun): Promise<readonly Fig
   const copy = await mkdtemp(join(tmpdir(), 'outbox-bench-'))
   try {
     for (const name of [...FOLDERS, ...FILES])
-      await cp(join(ROOT, name), join(copy, name), { recursive: true })
+      await cp(join(ROOT, name), join(copy, name), {
+        recursive: true,
+        filter: (path) => !path.endsWith('node_modules'),
+      })
     await symlink(join(ROOT, 'node_modules'), join(copy, 'node_modules'))
     if (isTiny) {
       log('Editing the example …')

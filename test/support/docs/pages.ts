@@ -1,5 +1,4 @@
 import { readdirSync, readFileSync } from 'node:fs'
-import { sep } from 'node:path'
 
 /** The paths of all pages, with forward slashes on every system. */
 export const PAGES: readonly string[] = [
@@ -16,11 +15,15 @@ export const PAGES: readonly string[] = [
   ...markdownIn('test'),
 ]
 
+/** Skips node_modules, because an example can have its own. */
 function markdownIn(folder: string): string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-  return names
-    .filter((name) => name.endsWith('.md'))
-    .map((name) => `${folder}/${name.replaceAll(sep, '/')}`)
+  return readdirSync(folder, { withFileTypes: true })
+    .filter(({ name }) => name !== 'node_modules')
+    .flatMap((entry) => {
+      const path = `${folder}/${entry.name}`
+      return entry.isDirectory() ? markdownIn(path) : [path]
+    })
+    .filter((path) => path.endsWith('.md'))
     .toSorted()
 }
 
