@@ -2,6 +2,7 @@ import { bundleService, installOldSdks, runFunctions, useOldClients } from './fu
 import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.js'
 import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
+import { runNestApp } from './nestjs.js'
 import { addToOldLock, runOldApp } from './old-lock.js'
 import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
@@ -38,6 +39,7 @@ const PLAN: readonly PlannedStep[] = [
   ['example', runExampleTests, 'jest'],
   ['jest-swc', runJest(SWC_JEST), 'tutorial'],
   ['vitest', runVitest, 'tutorial'],
+  ['nestjs', runNestApp, 'pack'],
   ['git', commitSources],
   ['git-npm', installFromGit('npm'), 'git'],
   ['git-pnpm', installFromGit('pnpm'), 'git'],

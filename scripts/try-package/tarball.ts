@@ -46,20 +46,21 @@ export function unexpectedFiles(paths: readonly string[]): readonly string[] {
   return paths.filter((path) => !EXPECTED.test(path) || UNWANTED.test(path))
 }
 
-/** Checks that the packed files and the lockfile contain no traces of the machine that produced them. */
+/** Checks that the packed files and the lockfiles contain no traces of the machine that produced them. */
 export async function checkFiles({ unpacked, repository }: Trial): Promise<string> {
   const entries = await readdir(unpacked, { recursive: true, withFileTypes: true })
   const files = entries
     .filter((entry) => entry.isFile())
     .map(({ parentPath, name }) => join(parentPath, name))
   const found: string[] = []
-  for (const file of [...files, join(repository, 'package-lock.json')]) {
+  const locks = ['.', 'examples/nestjs'].map((folder) => join(repository, folder, 'package-lock.json'))
+  for (const file of [...files, ...locks]) {
     const traces = findTraces(await readFile(file, 'utf8'))
     if (traces.length > 0) found.push(`${file}: ${traces.join(', ')}`)
   }
   if (found.length > 0)
     throw new Error(`Expected files that could be from anywhere, got\n${found.join('\n')}`)
-  return `${files.length} files and the lock name no registry, no map and no folder of this machine`
+  return `${files.length} files and the locks name no registry, no map and no folder of this machine`
 }
 
 const REPOSITORY = fileURLToPath(new URL('../..', import.meta.url))
