@@ -40,7 +40,12 @@ export class ShopStack extends Stack {
     const listener = new NodejsFunction(this, 'Listener', {
       entry: fileURLToPath(new URL('../src/lambda.js', import.meta.url)), // in dist, like this stack
       bundling: {
-        externalModules: ['@nestjs/microservices', '@nestjs/websockets', 'class-transformer', 'class-validator'],
+        externalModules: [
+          '@nestjs/microservices',
+          '@nestjs/websockets',
+          'class-transformer',
+          'class-validator',
+        ],
         format: OutputFormat.ESM, // for the top-level await
         banner: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
         mainFields: ['module', 'main'],
