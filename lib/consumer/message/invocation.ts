@@ -8,6 +8,8 @@ const MAX_RESERVE = 1_000
 const RESERVE_SHARE = 1 / 6
 /** The part of the reserve that is only for the response. */
 const RESPONSE_SHARE = 1 / 4
+/** Each early retry takes a call to SQS, and a large batch could need thousands. */
+const MAX_EARLY_RETRIES = 10
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>
 
@@ -17,6 +19,8 @@ type Work<Result> = (signal: AbortSignal) => Promise<Result>
  */
 export class Invocation implements InvocationContext {
   readonly context: LambdaContext | undefined
+  /** The milliseconds that were left at the start, which is about the function's timeout. */
+  readonly #timeout: number
   readonly #reserve: number
   readonly #pending: Promise<unknown>[] = []
   /** The milliseconds that the slowest event has taken so far. */
@@ -26,10 +30,12 @@ export class Invocation implements InvocationContext {
    * single delay predicts nothing, even if parallel events shared it. It may have been a database waking up.
    */
   #expected = 0
+  #earlyRetries = 0
 
   constructor(context: LambdaContext | undefined) {
     this.context = context
-    this.#reserve = Math.min(MAX_RESERVE, this.getRemainingTimeInMillis() * RESERVE_SHARE)
+    this.#timeout = this.getRemainingTimeInMillis()
+    this.#reserve = Math.min(MAX_RESERVE, this.#timeout * RESERVE_SHARE)
   }
 
   /** Tests often pass no context, or an empty one. */
@@ -39,6 +45,16 @@ export class Invocation implements InvocationContext {
   /** Whether the next event can be expected to finish. */
   hasTimeForEvent(): boolean {
     return this.timeForHandlers() > this.#expected
+  }
+
+  /**
+   * Returns whether one more unstarted message may come again after this wait, and counts it if so. Only a wait below the
+   * function's timeout is sure to be shorter than the queue's visibility timeout.
+   */
+  claimEarlyRetry(waitSeconds: number): boolean {
+    if (waitSeconds * 1000 >= this.#timeout || this.#earlyRetries >= MAX_EARLY_RETRIES) return false
+    this.#earlyRetries += 1
+    return true
   }
 
   /** @throws whatever the work throws, and OutOfTime when the reserve begins */

@@ -34,7 +34,6 @@ import {
   type RetryState,
   retryWait,
   secondsLeftToTry,
-  type Try,
 } from '../message/retry-schedule.js'
 import type { Attempt, Disposition, Failure, Services } from './attempt.js'
 import type { QueueActions } from './queue-actions.js'
@@ -174,7 +173,7 @@ export class Retries {
     const { report, random, queueActions } = this.#parts
     const { kind, error, event } = failure
     let { current } = attempt
-    let next = decideNextTry(this.schedule, current, failure, isFifo(attempt.received.record), random)
+    let next = decideNextTry(this.schedule, attempt, failure, random)
     const failures = attempt.countedState && kind !== 'notStarted' ? current.number : undefined
     const about = { ...attempt.about, event, failures, isLastTry: next === 'never' }
     attempt.invocation.waitFor(report[kind === 'refused' ? kind : 'failed'](error, about))
@@ -246,15 +245,17 @@ export class Retries {
 /** Returns the seconds to wait, `visibilityTimeout` to keep the queue's own wait, or `never` for a dead letter. */
 function decideNextTry(
   schedule: RetrySchedule,
-  current: Try,
+  { current, received, invocation }: Attempt,
   { kind, error }: Failure,
-  fifo: boolean,
   random: () => number,
 ): number | 'visibilityTimeout' | 'never' {
   if (kind === 'notStarted') {
     if (isLastReceive(schedule, current)) return 'never'
-    // A hidden message blocks its FIFO group. In a standard queue it blocks nothing, and a batch could need thousands of calls.
-    return fifo ? 0 : 'visibilityTimeout'
+    // A hidden message blocks its FIFO group.
+    if (isFifo(received.record)) return 0
+    // This backoff follows the receives even with `hold`, so that they last for `giveUpAfter`.
+    const wait = retryWait(schedule, describeTry(current), undefined, random)
+    return wait !== undefined && invocation.claimEarlyRetry(wait) ? wait : 'visibilityTimeout'
   }
   // An unknown type or version is worth retrying, because a rolling deployment causes those.
   if (kind === 'refused' && isOutboxError(error, 'INVALID_EVENT')) return 'never'
