@@ -1,11 +1,11 @@
 // EventBridge drops an event that does not match a filter, and nothing reports that. So synth compares it with the schemas.
 
 import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
-import { Annotations, Token } from 'aws-cdk-lib'
+import { Token } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'
-import { addWarnings } from '../synth/validation.js'
+import { addNotes, addWarnings } from '../synth/validation.js'
 import type { ListedEvent, Selection } from './rule.js'
 
 /** Warns of each event that `filter.data` can never match, and notes those that it may miss. */
@@ -14,10 +14,12 @@ export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }:
   for (const event of listedEvents) {
     const { type, upcast } = event
     if (upcast !== undefined) {
-      Annotations.of(consumer).addInfoV2(
-        'serverless-outbox:filterBeforeUpcast',
-        `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, or let the handler decide.`,
-      )
+      addNotes(consumer, [
+        {
+          id: 'filterBeforeUpcast',
+          text: `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, or let the handler decide.`,
+        },
+      ])
       continue
     }
     const [input, output] = [schemaOf(event, 'input'), schemaOf(event, 'output')]
@@ -27,7 +29,7 @@ export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }:
     const field = wrong ?? missingField(filter.data, isUnknown, [])
     if (field === undefined) continue
     const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have. Unless the writer publishes it, this consumer never gets that event. Correct the name, add the field to the schema, or use \`$or\` if only other events have it.`
-    if (wrong === undefined) Annotations.of(consumer).addInfoV2('serverless-outbox:unknownFilterField', text)
+    if (wrong === undefined) addNotes(consumer, [{ id: 'unknownFilterField', text }])
     else addWarnings(consumer, [{ id: 'unknownFilterField', text }])
   }
 }

@@ -1,10 +1,11 @@
 // `addConsumer` assumes that its outbox publishes each event whose definition names no source. Synth cannot see who
 // publishes an event, but it can see that two consumers assume different publishers.
 
-import { Annotations, Token } from 'aws-cdk-lib'
+import { Token } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { namesBus } from '../consumer-registry.js'
 import { oncePerStage } from '../synth/finished-app.js'
+import { addNotes } from '../synth/validation.js'
 import type { ConsumerSettings, GivenConsumerProps } from './consumer-settings.js'
 
 /** A consumer that expects an event from `defaultSource`, unless the event's definition names a source. */
@@ -33,7 +34,7 @@ export function reportDefaultSource(
   consumer.node.addValidation({
     validate: () => {
       for (const text of describeDisagreements(listener, listenersBeside(consumer)))
-        Annotations.of(consumer).addInfoV2('serverless-outbox:defaultSource', text)
+        addNotes(consumer, [{ id: 'defaultSource', text }])
       return []
     },
   })

@@ -1,12 +1,12 @@
 // Tells the user at synth if alarms notify nobody. It reads the finished app, because actions can be added at any time.
 
-import { Annotations, type CfnResource, Stack } from 'aws-cdk-lib'
+import { type CfnResource, Stack } from 'aws-cdk-lib'
 import { type Alarm, CfnAlarm, CfnCompositeAlarm } from 'aws-cdk-lib/aws-cloudwatch'
 import type { IConstruct } from 'constructs'
 import { finalProperty } from '../synth/final-values.js'
 import { oncePerStage } from '../synth/finished-app.js'
 import { isResource, resourceOf } from '../synth/resource-type.js'
-import { addWarnings } from '../synth/validation.js'
+import { addNotes, addWarnings } from '../synth/validation.js'
 
 const ID = 'alarmsNotifyNobody'
 
@@ -40,7 +40,7 @@ export function reportSilentAlarms(construct: IConstruct, watched: () => Watched
       if (silent.length === 0) return []
       const text = `The dead-letter alarms of ${silent.join(', ')} notify nobody, because none has an enabled action. Events could become dead letters unnoticed. Pass an SNS topic that you subscribe to: \`${fix}\`. If you watch the alarms in another way, acknowledge this.`
       if (appsWithPromise.has(construct.node.root)) addWarnings(construct, [{ id: ID, text }])
-      else Annotations.of(construct).addInfoV2(`serverless-outbox:${ID}`, text)
+      else addNotes(construct, [{ id: ID, text }])
       return []
     },
   })

@@ -175,6 +175,11 @@ export function addWarnings(construct: IConstruct, warnings: readonly Warning[])
   for (const { id, text } of warnings) Annotations.of(construct).addWarningV2(`serverless-outbox:${id}`, text)
 }
 
+/** Unlike a warning, a note does not fail `cdk synth --strict`. `acknowledgeInfo(id)` silences it. */
+export function addNotes(construct: IConstruct, notes: readonly Warning[]): void {
+  for (const { id, text } of notes) Annotations.of(construct).addInfoV2(`serverless-outbox:${id}`, text)
+}
+
 /**
  * Warns about the finished app. This is a validation, not an aspect, because validations run after every aspect of every
  * construct.
