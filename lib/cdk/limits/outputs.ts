@@ -1,21 +1,11 @@
 // A value that another stack uses takes an output, and a parameter if it goes into a nested stack. This counts them before
 // the CDK adds them. It must never count too many, or a stack that was deployed would seem too full.
 
-import {
-  CfnElement,
-  CfnOutput,
-  CfnParameter,
-  DefaultTokenResolver,
-  type IPostProcessor,
-  type IResolvable,
-  type IResolveContext,
-  Reference,
-  Stack,
-  StringConcat,
-} from 'aws-cdk-lib'
+import { CfnElement, CfnOutput, CfnParameter, Reference, Stack } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isFromExportValue, resolveElement } from '../synth/cdk-internals.js'
 import { once, oncePerStage } from '../synth/finished-app.js'
+import { TokenCollector } from '../synth/token-collector.js'
 
 /** https://docs.aws.amazon.com/AWSCloudFormation/latest/UserGuide/cloudformation-limits.html */
 export const MAX_OUTPUTS = 200
@@ -98,20 +88,7 @@ function keyOf({ target, displayName }: Reference): string {
 }
 
 function referencesOf(element: CfnElement): Reference[] {
-  const resolver = new ReferenceCollector(new StringConcat())
+  const resolver = new TokenCollector()
   resolveElement(element, resolver)
-  return resolver.references
-}
-
-class ReferenceCollector extends DefaultTokenResolver {
-  readonly references: Reference[] = []
-
-  override resolveToken(
-    token: IResolvable,
-    context: IResolveContext,
-    postProcessor: IPostProcessor,
-  ): unknown {
-    if (Reference.isReference(token)) this.references.push(token)
-    return super.resolveToken(token, context, postProcessor)
-  }
+  return resolver.tokens.filter(Reference.isReference)
 }

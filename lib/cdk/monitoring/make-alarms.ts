@@ -7,6 +7,7 @@ import { referWithoutExport } from '../limits/without-export.js'
 import type { AlarmPlan } from './alarm-plan.js'
 import { type AlarmOwner, describeAlarm } from './description.js'
 import type { ConsumerMonitoringProps } from './monitoring-props.js'
+import { reportSilentTopics } from './silent-topics.js'
 import { alarmTopicArn, allowAlarmsKey, keepTopicExport } from './topic.js'
 import { allowAlarms } from './topic-policy.js'
 
@@ -31,6 +32,7 @@ export function makeAlarm(scope: Construct, owner: AlarmOwner, name: string, pla
     datapointsToAlarm: plan.breaching ?? plan.periods ?? 1,
     treatMissingData: plan.missing ?? TreatMissingData.NOT_BREACHING,
   })
+  reportSilentTopics(alarm.node.defaultChild as CfnResource)
   // A scope's first alarm never gives way.
   const first = scope.node.children.find((child) => child instanceof Alarm)
   if (plan.givesWay !== undefined) {

@@ -117,3 +117,9 @@ export function emptyingRole(bucket: IBucket): string | undefined {
   const arn: unknown = Object(provider).roleArn
   return typeof arn === 'string' ? arn : undefined
 }
+
+/** `Stack.consumeReference` wraps a reference in a token of a private class. Any other token is returned as it is. */
+export function unwrapReference(token: object): object {
+  const reference: unknown = Reflect.get(token, 'reference')
+  return typeof reference === 'object' && reference !== null ? reference : token
+}

@@ -1,7 +1,8 @@
 import { CfnResource, Duration, Lazy, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
-import { propertyOverrides } from './cdk-internals.js'
+import { propertyOverrides, unwrapReference } from './cdk-internals.js'
+import { TokenCollector } from './token-collector.js'
 
 /**
  * A property as the template will have it. Aspects and escape hatches change resources after our constructors have
@@ -17,7 +18,7 @@ export function finalProperty(construct: IConstruct, path: string): unknown {
   const [name = '', ...rest] = path.split('.')
   const stack = Stack.of(resource)
   const declared: unknown = stack.resolve(member(resource, name))
-  const override = Object.entries(propertyOverrides(resource)).find(([key]) => camelCase(key) === name)
+  const override = findOverride(resource, name)
   return rest.reduce(member, override === undefined ? declared : merge(declared, stack.resolve(override[1])))
 }
 
@@ -49,6 +50,27 @@ export function lazySecondsText(produce: () => Duration): string {
 export function referencedConstruct(value: string | undefined): IConstruct | undefined {
   const token = Tokenization.reverse(value, { failConcat: false })
   return token !== undefined && Reference.isReference(token) ? token.target : undefined
+}
+
+/**
+ * The constructs that a final property refers to, in any stack. The resolved value would only have their logical IDs,
+ * which two stacks can share.
+ */
+export function finalReferences(resource: CfnResource, name: string): IConstruct[] {
+  const override = findOverride(resource, name)
+  const resolver = new TokenCollector()
+  Tokenization.resolve(override === undefined ? member(resource, name) : override[1], {
+    scope: resource,
+    resolver,
+  })
+  return resolver.tokens
+    .map(unwrapReference)
+    .filter(Reference.isReference)
+    .map(({ target }) => target)
+}
+
+function findOverride(resource: IConstruct, name: string): [key: string, value: unknown] | undefined {
+  return Object.entries(propertyOverrides(resource)).find(([key]) => camelCase(key) === name)
 }
 
 function merge(declared: unknown, override: unknown): unknown {

@@ -33,6 +33,7 @@ import {
   renderStack,
   replaceAttribute,
   resolveElement,
+  unwrapReference,
   variableNames,
 } from '../../../lib/cdk/synth/cdk-internals.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
@@ -42,6 +43,13 @@ function setUp() {
   const stack = new Stack(app, 'Shop')
   return { app, stack, queue: new CfnQueue(stack, 'Queue') }
 }
+
+it('finds the reference that `Stack.consumeReference` has wrapped', () => {
+  const { queue } = setUp()
+  // An older CDK wraps no references.
+  for (const value of [queue.ref, Stack.consumeReference?.(queue.ref) ?? queue.ref])
+    expect(unwrapReference(Tokenization.reverse(value) ?? {})).toBe(Tokenization.reverse(queue.ref))
+})
 
 it("finds a function's log group, and creates none", () => {
   const { stack } = setUp()
