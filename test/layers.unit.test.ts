@@ -69,6 +69,7 @@ it.each([
       'schedule',
       'sources',
       'encryption-key',
+      'added-queue-key',
       'limits/',
       'synth/',
     ],

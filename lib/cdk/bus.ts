@@ -7,6 +7,7 @@ import type { Construct, IConstruct } from 'constructs'
 import { PART } from '../deployed-names.js'
 import { MIGRATION_BUS_VARIABLE } from '../environment.js'
 import { REPLAY_MARK } from '../store/layout.js'
+import { reportAddedKey } from './added-queue-key.js'
 import type { BusMigration, CustomEventBusAttributes } from './custom-bus.js'
 import { allowDescribeKey } from './encryption-key.js'
 import { encryptedQueue, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
@@ -80,6 +81,7 @@ export function outboxBus(
     retentionPeriod: QUEUE_RETENTION,
     removalPolicy: RemovalPolicy.RETAIN,
   })
+  reportAddedKey(eventBusDeadLetterQueue, 'service')
   const made = new EventBus(scope, 'EventBus', {
     eventBusName,
     // Lets EventBridge use the key for this bus.

@@ -5,6 +5,7 @@ import { EventSourceMapping, type IFunction, type Function as LambdaFunction } f
 import { DeduplicationScope, FifoThroughputLimit, type IQueue, Queue } from 'aws-cdk-lib/aws-sqs'
 import type { Construct, IConstruct } from 'constructs'
 import { PART } from '../../deployed-names.js'
+import { reportAddedKey } from '../added-queue-key.js'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { giveWay } from '../limits/give-way.js'
 import {
@@ -293,9 +294,14 @@ function undeliveredQueues(
     ...(fifo ? NO_DEAD_LETTERS : {}),
     retentionPeriod: QUEUE_RETENTION,
   }
-  const standard = (): Queue => new Queue(scope, PART.undeliveredQueue, props)
+  const standard = (): Queue => {
+    const queue = new Queue(scope, PART.undeliveredQueue, props)
+    reportAddedKey(queue, customEventBus !== undefined && eventBus === undefined ? 'role' : 'service')
+    return queue
+  }
   if (!fifo || customEventBus === undefined) return { undeliveredQueue: standard() }
   const undeliveredFifoQueue = new Queue(scope, PART.undeliveredFifoQueue, { ...props, ...FIFO })
+  reportAddedKey(undeliveredFifoQueue, 'role')
   return {
     undeliveredFifoQueue,
     undeliveredQueue: eventBus === undefined ? undeliveredFifoQueue : standard(),
