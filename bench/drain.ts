@@ -22,7 +22,7 @@ const DEFAULT_MEGABYTES = 512
 const INTERVAL_SECONDS = 60
 
 /** More than one sweep can finish on any machine, because its calls alone would take too long. */
-const ENDLESS_ROWS = 130_000
+const ENDLESS_ROWS = 190_000
 const WARM_UP_ROWS = 5_000
 const TINY_ROWS = 20
 

@@ -32,11 +32,13 @@ interface DeliverDueOptions {
   readonly empty: ReadonlySet<string>
 }
 
-interface DueResult {
+export interface DueResult {
   /** Rows whose claims expired too often. They are sent at the end of the sweep. */
   readonly suspects: readonly PendingRow[]
   /** Some due rows were not processed. */
   readonly isIncomplete: boolean
+  /** The deadline came while rows were waiting and the bus was accepting events. */
+  readonly isOutOfTime: boolean
 }
 
 /** The most rows in a page. A page is read, claimed and sent as a whole, and rows can be large. */
@@ -68,7 +70,9 @@ export async function deliverDue(options: DeliverDueOptions, times: DeliveryDead
   let isIncomplete = false
 
   await Promise.all(Array.from({ length: CONCURRENT_SHARDS }, worker))
-  return { suspects, isIncomplete: isIncomplete || waiting.length > 0 }
+  const hasRowsLeft = isIncomplete || waiting.length > 0
+  const isOutOfTime = hasRowsLeft && outages === 0 && clock.now() >= times.claimUntil
+  return { suspects, isIncomplete: hasRowsLeft, isOutOfTime }
 
   async function worker(): Promise<void> {
     while (outages < MAX_FAILURES && !isOutOfTurns && clock.now() < times.claimUntil) {
