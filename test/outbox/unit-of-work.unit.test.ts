@@ -163,6 +163,10 @@ it.each([undefined, { outbox: {} }])('the constructor refuses %j', (given) => {
   expect(() => new OutboxUnitOfWork(given as never)).toThrow('Expected `outbox` to be an `Outbox`')
 })
 
+it('`run` refuses a promise in place of a function', async () => {
+  await expect(setUp().run(Promise.resolve() as never)).rejects.toThrow('Expected `work` to be a function')
+})
+
 describe('a `run` in a handler', () => {
   const stock = defineConsumer('Stock', { events: [orderPaid], effects: 'transaction' })
   const event = payment('o-1')
