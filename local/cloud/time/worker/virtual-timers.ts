@@ -1,3 +1,4 @@
+import { AsyncResource } from 'node:async_hooks'
 import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import promises from 'node:timers/promises'
@@ -184,6 +185,8 @@ class VirtualTimeout {
   readonly #repeats: boolean
   readonly #environment: TimerEnvironment
   readonly #id: number
+  /** The creator's asynchronous context. The real timer loses it when it is set again after time was moved. */
+  readonly #context = new AsyncResource('VirtualTimeout')
   #due: number
   #armed: NodeJS.Timeout | undefined
   #ref = true
@@ -265,6 +268,6 @@ class VirtualTimeout {
   #fire(): void {
     if (this.#repeats) this.refresh()
     else this.close()
-    this.#callback()
+    this.#context.runInAsyncScope(this.#callback)
   }
 }
