@@ -44,6 +44,16 @@ const OUTSIDE: Case[] = [
   ['awaits a call that succeeds', `await post('send')`],
   ...[402, 404, 409].map((status): Case => [`expects a ${status}`, `await post('${status}')`]),
   ['throws after a 503', `await post('503'); throw new PermanentError('Down')`],
+  [
+    'retries from a timer',
+    `await post('503'); await new Promise((done) => setTimeout(() => done(post('send')), 10_000))`,
+  ],
+  [
+    'looks up whether its failed call took effect',
+    `await post('503'); await post('sent', { method: 'GET' })`,
+  ],
+  ['reads, and then ignores a 503', `await post('user', { method: 'GET' }); await post('503')`, FAILED],
+  ['is redirected, and then ignores a 503', `await post('307'); await post('503')`, FAILED],
   ['retries by itself', `await post('429'); await post('send')`],
   [
     'gives up on its last try',
@@ -68,6 +78,7 @@ const INSIDE: Case[] = [
   ],
   ['writes with its own client', 'await db.put({ TableName, Item: Key })', IN_TRANSACTION],
   ['puts an item that its own client has read', `${READ}; tx.put({ TableName, Item: Key })`, UNGUARDED],
+  ["posts with PayPal's key", `await post('send', { headers: { 'PayPal-Request-Id': event.eventId } })`],
   ['posts with a key', `await post('send', ${KEYED})`],
   ...['GET', 'PUT'].map(
     (method): Case => [`sends a ${method}`, `await post('doc', { method: '${method}' })`],

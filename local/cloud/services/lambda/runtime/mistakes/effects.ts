@@ -6,6 +6,7 @@ import type { HttpCall } from './http-calls.js'
 export interface Effect {
   /** Such as `a POST to api.mail.test`. A path, a header or a body can hold a secret, so the name has none of them. */
   readonly name: string
+  readonly host: string
   /** Whether a repeat would have the effect again: it is a POST without an idempotency key. */
   readonly isUnkeyed: boolean
   readonly isTableWrite: boolean
@@ -14,6 +15,7 @@ export interface Effect {
 const READING_METHODS: readonly string[] = ['GET', 'HEAD', 'OPTIONS']
 /** The ends of paths that take a POST for a read, a token or telemetry. */
 const PATH_WITHOUT_EFFECT = /[/_](graphql(\.json)?|token|search|query|envelope|logs|traces|metrics)\/?$/i
+const KEY_HEADER = /idempoten|^(paypal|repeatability)-request-id$/
 
 // These leave out S3 and `BatchWriteItem`, which are safe to repeat, and `TransactWriteItems`, which has its own warning.
 const TABLE_WRITES: readonly string[] = ['PutItem', 'UpdateItem', 'DeleteItem']
@@ -22,19 +24,21 @@ const SENDING_SERVICES: readonly string[] = ['sns', 'ses']
 
 /** Besides 5xx. Any other status is an answer that a handler may expect, such as 404 or 409. */
 const REFUSALS: readonly number[] = [401, 403, 429]
+/** These redirects ask the client to send the same call to another address. */
+const REDIRECTS: readonly number[] = [307, 308]
 
 export function findEffect(call: HttpCall): Effect | undefined {
-  const { method, path } = call
+  const { method, host, path } = call
   if (READING_METHODS.includes(method) || PATH_WITHOUT_EFFECT.test(path)) return undefined
   const name = nameEffect(call)
   if (name === undefined) return undefined
   const isUnkeyed = method === 'POST' && !hasIdempotencyKey(call)
-  return { name, isUnkeyed, isTableWrite: TABLE_WRITES.includes(awsOperationOf(call)) }
+  return { name, host, isUnkeyed, isTableWrite: TABLE_WRITES.includes(awsOperationOf(call)) }
 }
 
 /** @param status undefined if there was no response */
 export function isFailure(status: number | undefined): boolean {
-  return status === undefined || status >= 500 || REFUSALS.includes(status)
+  return status === undefined || status >= 500 || REFUSALS.includes(status) || REDIRECTS.includes(status)
 }
 
 function nameEffect(call: HttpCall): string | undefined {
@@ -49,7 +53,7 @@ function nameEffect(call: HttpCall): string | undefined {
 function hasIdempotencyKey({ headers }: HttpCall): boolean {
   // Stripe's SDK makes up a key for each call that has none. That key covers only the SDK's own retries.
   return [...headers].some(
-    ([name, value]) => name.includes('idempoten') && !value.startsWith('stripe-node-retry-'),
+    ([name, value]) => KEY_HEADER.test(name) && !value.startsWith('stripe-node-retry-'),
   )
 }
 

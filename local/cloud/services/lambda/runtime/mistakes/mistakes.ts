@@ -29,7 +29,7 @@ type MistakeCode =
 /** Each continues a sentence such as "Function Mailer sent a POST to api.mail.test". */
 const ADVICE: Readonly<Record<MistakeCode, string>> = {
   OUTBOX_CALL_IN_TRANSACTION:
-    'inside a transaction. That call repeats whenever the transaction runs again, and its effect stays if the commit ' +
+    'inside a transaction, without an idempotency key. That call repeats whenever the transaction runs again, and its effect stays if the commit ' +
     "fails. Write through `tx`, and leave other effects to a consumer with `effects: 'outside'`",
   OUTBOX_FAILED_CALL:
     'that failed, but the handler returned, so the event counts as handled. `fetch` and some SDKs do not throw for ' +
@@ -47,7 +47,7 @@ const ADVICE: Readonly<Record<MistakeCode, string>> = {
 
 interface StartedEffect extends Effect {
   /** What the handler could know when it returned. */
-  result: 'unanswered' | 'failed' | 'succeeded'
+  result: 'unanswered' | 'failed' | 'looked up' | 'succeeded'
 }
 
 type HandlerRun = Run<'handler', StartedEffect>
@@ -73,6 +73,7 @@ export function warnOfMistakes(warn: (text: string, code: string) => void): void
       if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
       if (awsOperationOf(call) === 'GetItem') transaction.calls.push(parseTableInput(call))
     }
+    if (handler?.state === 'running' && call.method === 'GET') noteLookUp(handler, call.host)
     return handler && effect && noteEffect(handler, effect, report)
   })
 }
@@ -88,6 +89,12 @@ function noteEffect(handler: HandlerRun, effect: Effect, report: Report): OnEnd 
   }
 }
 
+/** After a failed call, a handler may ask the provider whether that call has taken effect anyway. */
+function noteLookUp(handler: HandlerRun, host: string): void {
+  for (const effect of handler.calls)
+    if (effect.host === host && effect.result === 'failed') effect.result = 'looked up'
+}
+
 /** Reports the effects of a handler that has returned, unless one has succeeded. That one may be a retry or a fallback. */
 function checkResults({ message, calls }: HandlerRun, report: Report): void {
   // On its last try, a handler may give up on purpose.
@@ -96,8 +103,10 @@ function checkResults({ message, calls }: HandlerRun, report: Report): void {
   const outside = calls.filter(({ isTableWrite }) => !isTableWrite)
   const effects = outside.length > 0 ? outside : calls
   if (effects.some(({ result }) => result === 'succeeded')) return
-  for (const { name, result } of effects)
-    report(result === 'failed' ? 'OUTBOX_FAILED_CALL' : 'OUTBOX_UNAWAITED_CALL', name)
+  for (const { name, result } of effects) {
+    if (result === 'failed') report('OUTBOX_FAILED_CALL', name)
+    if (result === 'unanswered') report('OUTBOX_UNAWAITED_CALL', name)
+  }
 }
 
 /** Reports each item that a transaction has read with the user's own client, and then put. */
