@@ -1,5 +1,6 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { expectMistakeFound, MAIN_TEST_ARGS, plantMistake } from './planted-mistake.js'
 import { pasteCodeBlocks, TESTING_PAGE, TESTS, TUTORIAL_PAGE } from './test-runners.js'
 import {
   copyIntoApp,
@@ -68,7 +69,14 @@ export function runJest({ transformer, packages }: JestTemplate): Step {
     for (const page of [TUTORIAL_PAGE, TESTING_PAGE]) await pasteCodeBlocks(inTests, page, forJest)
     const tests = [...TESTS.map((file) => `test/${file}`), await copyIntoApp(inTests, 'stack.test.ts')]
     await jest(cwd, ['--runTestsByPath', ...tests])
-    return `a writer, a consumer, a stack and the whole app are tested with ${transformer}, without settings`
+
+    // Changing this project's copy of the bundle saves a second synth.
+    const assets = await readdir(join(cwd, 'cdk.out'), { recursive: true })
+    await plantMistake(
+      assets.filter((file) => file.endsWith('index.js')).map((file) => join(cwd, 'cdk.out', file)),
+    )
+    await expectMistakeFound(jest(cwd, MAIN_TEST_ARGS))
+    return `a writer, a consumer, a stack and the whole app are tested with ${transformer}, without settings, and a planted mistake is found`
   }
 }
 
@@ -88,7 +96,10 @@ export async function runExampleTests(trial: Trial): Promise<string> {
 
 /** Jest's functions are globals, and an app from `cdk init` imports its own files without an extension. */
 function forJest(code: string): string {
-  return code.replace(/^import .+ from 'vitest'\n/m, '').replaceAll(/(from '\.[^']*)\.js'/g, "$1'")
+  return code
+    .replace(/^import .+ from 'vitest'\n/m, '')
+    .replaceAll('vi.spyOn', 'jest.spyOn')
+    .replaceAll(/(from '\.[^']*)\.js'/g, "$1'")
 }
 
 /** Uses one process, because CI runs other steps at the same time. */

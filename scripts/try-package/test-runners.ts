@@ -29,7 +29,7 @@ export async function synthesiseTutorial(trial: Trial): Promise<string> {
 
 export async function runVitest(trial: Trial): Promise<string> {
   const page = await readFile(join(trial.repository, TESTING_PAGE), 'utf8')
-  const [, vitest] = /npm install --save-dev (vitest[^`]*)/.exec(page) ?? []
+  const [, vitest] = /npm install --save-dev (vitest.*)/.exec(page) ?? []
   if (vitest === undefined) throw new Error(`${TESTING_PAGE} does not say how to install vitest`)
   await npmInstall(trial.folder, vitest.split(' '))
   await pasteCodeBlocks(trial, RUNNERS_PAGE)
@@ -44,7 +44,7 @@ export async function runVitest(trial: Trial): Promise<string> {
 
 /** Writes each file that a page shows into the app, as a reader would. */
 export async function pasteCodeBlocks(
-  { folder, repository }: Trial,
+  { folder, repository }: Pick<Trial, 'folder' | 'repository'>,
   page: string,
   edit = (code: string): string => code,
 ): Promise<void> {

@@ -4,10 +4,18 @@ import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import {
+  expectMistakeFound,
+  MAIN_TEST_ARGS,
+  plantMistake,
+} from '../../scripts/try-package/planted-mistake.js'
+import { pasteCodeBlocks, TESTING_PAGE } from '../../scripts/try-package/test-runners.js'
+import { codeBlocks } from '../support/docs/pages.js'
 import { followPage } from './follow-page.js'
+import { Terminal } from './terminal.js'
 
 // The timeout is long because the tutorial packs the package and installs the CDK.
-it('the tutorial leads from an empty folder to a consumed event', { timeout: 300_000 }, async () => {
+it('the tutorial builds a working app, whose test finds a mistake', { timeout: 600_000 }, async () => {
   const base = await mkdtemp(join(tmpdir(), 'outbox-getting-started-'))
   onTestFinished(() => rm(base, { recursive: true }))
   const clone = join(base, 'clone')
@@ -26,4 +34,12 @@ it('the tutorial leads from an empty folder to a consumed event', { timeout: 300
   expect(Number(shown), `The stack has ${Object.keys(Resources).length} resources`).toBe(about)
   const alarms = Object.values<{ Type: string }>(Resources).filter(({ Type }) => Type.endsWith('::Alarm'))
   expect(readFileSync('docs/guide/01-start.md', 'utf8')).toContain(`including ${alarms.length} alarms`)
+
+  // The tutorial's `cdk.out` has no mailer, so the test can find the mistake only if `npm test` synthesises again.
+  const folder = join(base, 'notes')
+  const terminal = new Terminal(folder)
+  for (const { language, code } of codeBlocks(TESTING_PAGE)) if (language === 'sh') await terminal.run(code)
+  await pasteCodeBlocks({ folder, repository: clone }, TESTING_PAGE)
+  await plantMistake([join(folder, 'mailer.ts')])
+  await expectMistakeFound(terminal.run(`npm test -- ${MAIN_TEST_ARGS.join(' ')}`))
 })

@@ -1,0 +1,29 @@
+// Proves that the guide's test of the whole app fails for a handler that ignores an error response.
+
+import { readFile, writeFile } from 'node:fs/promises'
+import { stripVTControlCharacters } from 'node:util'
+
+/** Both Vitest and Jest take these. The test's own assertions don't look at the mailer, so only the spy can fail it. */
+export const MAIN_TEST_ARGS: readonly string[] = ['app.test.ts', '-t', 'outage']
+
+/** This text is the same in the mailer's source and in its minified bundle. */
+const THROW = /throw (?=new Error\(`The provider answered)/
+
+/** The runner's report of the spy's call. The quotes tell it apart from the line that Node prints for any warning. */
+const REPORT = /"Function .*Mailer.*api\.mail\.test[\s\S]*"code": "OUTBOX_FAILED_CALL"/
+
+/** Finds the guide's mailer among these files, and takes out its `throw`. */
+export async function plantMistake(files: readonly string[]): Promise<void> {
+  for (const file of files) {
+    const code = await readFile(file, 'utf8')
+    if (THROW.test(code)) return writeFile(file, code.replace(THROW, ''))
+  }
+  throw new Error(`Expected the guide's mailer in one of these files: ${files.join(', ')}`)
+}
+
+/** @param run rejects with the test runner's output if a test fails */
+export async function expectMistakeFound(run: Promise<unknown>): Promise<void> {
+  const outcome = await run.then(() => 'a passing test', String)
+  if (!REPORT.test(stripVTControlCharacters(outcome)))
+    throw new Error(`Expected the test to fail with the text of OUTBOX_FAILED_CALL, got ${outcome}`)
+}
