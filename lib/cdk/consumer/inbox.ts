@@ -89,6 +89,7 @@ export interface SharedInboxProps extends InboxCommonProps {
   /**
    * The table's time-to-live attribute; a table has only one. DynamoDB deletes every item whose attribute of this name
    * has passed. If your own items have an `expiresAt` that must not delete them, choose another, such as `obExpiresAt`.
+   * Choose it before the first deployment. One deployment cannot rename it, because TTL must be switched off in between.
    * @default 'expiresAt'
    */
   readonly ttlAttribute?: string
