@@ -10,7 +10,7 @@
 import { FLAT_FIELD, metadataIn } from '../../../../lib/event/detail.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { allowsAbsence, expandAlternatives, type MatchedEvent, matchPatterns } from './pattern-match.js'
-import { hasSameWords, isSpeltAlike } from './similar-spelling.js'
+import { differsOnlyInPlurals, hasSameWords, isSpeltAlike } from './similar-spelling.js'
 
 export interface ListeningRule {
   /** The subject of a sentence: a consumer's name, or `The rule <name>`. */
@@ -196,9 +196,11 @@ function explainSpelling(
     .filter((entry) => typeof entry === 'string')
     .find((name) => !published.names.has(name) && (isSpeltAlike(name, actual) || hasSameWords(name, actual)))
   if (asked === undefined) return undefined
-  // An app may well have both `ItemAdded` and `ItemsAdded`, each with its own rules.
-  const mayBeAnotherType =
-    field === TYPE && !isSpeltAlike(asked, actual) && rules.onBus.some((rule) => asksFor(rule, TYPE, actual))
+  // An app may well have both `ItemAdded` and `ItemsAdded`, each with its own rules. An ordered consumer's rule names no types.
+  const wantsActual = (rule: ListeningRule): boolean =>
+    asksFor(rule, TYPE, actual) ||
+    (rule.isOfConsumer && differsOnlyInPlurals(asked, actual) && mayTake(rule, event))
+  const mayBeAnotherType = field === TYPE && !isSpeltAlike(asked, actual) && rules.onBus.some(wantsActual)
   return { reason: describeOtherName(field, [asked], actual), isMistake: !mayBeAnotherType }
 }
 

@@ -14,6 +14,13 @@ export function hasSameWords(a: string, b: string): boolean {
   return first.length === second.length && first.every((word, place) => isSameNoun(word, second[place] ?? ''))
 }
 
+/** Like `hasSameWords`, but the case and the separators must be the same too. */
+export function differsOnlyInPlurals(a: string, b: string): boolean {
+  // This removes the letters that a plural can change from the end of each word.
+  const dropEndings = (name: string): string => name.replace(/(?:[eisy]+|[EISY]+)(?![a-z])/g, '')
+  return hasSameWords(a, b) && dropEndings(a) === dropEndings(b)
+}
+
 function splitWords(name: string): string[] {
   return name
     .replace(/(?<=[a-z\d])(?=[A-Z])/g, ' ')

@@ -126,3 +126,32 @@ it('lists mistakes first, each reason once, and counts the rest', () => {
     'Left out 21 more hints about rules that nearly match.',
   ])
 })
+
+it.each([
+  ['OrdersPlaced', 'OrderPlaced', 'Order', false],
+  ['entries.added', 'entry.added', 'Order', false],
+  ['BOX_PACKED', 'BOXES_PACKED', 'Order', false],
+  ['OrdersPlaced', 'OrderPlaced', 'Parcel', true],
+  ['orderPlaced', 'OrderPlaced', 'Order', true],
+  ['ordersPlaced', 'OrderPlaced', 'Order', true],
+  ['Orders.Placed', 'OrderPlaced', 'Order', true],
+])(
+  'asking for %s instead of %s, beside an ordered consumer of %s, is a mistake: %s',
+  (asked, type, aggregateType, isMistake) => {
+    const onBus = [
+      toListeningRule('Report', { ...OURS, 'detail-type': [asked] }, true),
+      toListeningRule(
+        'View',
+        { source: OURS.source, 'detail.metadata.aggregateType': [aggregateType] },
+        true,
+      ),
+    ]
+    const published = { names: new Set<string>(), sourcesOnDefaultBus: new Set<string>() }
+    const misses = findNearMisses(
+      { onBus, onDefaultBus: [], targets: new Map() },
+      { ...EVENT, type },
+      published,
+    )
+    expect(misses).toMatchObject([{ isMistake }])
+  },
+)
