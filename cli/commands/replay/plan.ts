@@ -58,7 +58,9 @@ export async function planOf({
   const ended = { ...given, until: given.until ?? asOf }
   const requested = originOf(options) ?? 'range'
   const isIndexed = hasArchive(outbox) && !(subscribed && hasUnindexed)
-  const chooseOrigin = subscribed ? widestOrigin : originOfRange
+  const canQueryRows = given.aggregate !== undefined && outbox.keys.sortKey !== undefined
+  const hasOnlyRows = !hasArchive(outbox) && options.bucket === undefined
+  const chooseOrigin = subscribed || (hasOnlyRows && canQueryRows) ? widestOrigin : originOfRange
   const from = requested === 'range' ? await chooseOrigin(s3, outbox, ended, now) : requested
   const isOfAggregate =
     from === 'rows' && given.aggregate !== undefined && (outbox.keys.sortKey !== undefined || !isIndexed)

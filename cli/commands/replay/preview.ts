@@ -101,7 +101,10 @@ function expired(
   environment: OutboxResources['environment'],
   now: number,
 ): string | undefined {
-  if (from !== 'rows' || archive !== undefined || filters.aggregate !== undefined) return undefined
+  if (from !== 'rows' || archive !== undefined) return undefined
+  const isRangeWithoutArchive =
+    (filters.since ?? filters.until) !== undefined && !environment[ENVIRONMENT.archiveBucket]
+  if (filters.aggregate !== undefined && !isRangeWithoutArchive) return undefined
   const retention = parseRetention(environment)
   if (retention === undefined) return undefined
   const keptSince = now - retention

@@ -11,6 +11,7 @@ import { archiveBucket } from '../../../commands/shared/aws/archive.js'
 import { type AwsClients, awsClients } from '../../../commands/shared/aws/clients.js'
 import { RangeSource } from '../../../replay/range-source.js'
 import type { ReplayPlan } from '../../../replay/replay-plan.js'
+import { RowSource } from '../../../replay/row-source.js'
 import { ScanSource } from '../../../replay/scan-source.js'
 
 const NOW = Date.parse('2026-11-30T12:00:00.000Z')
@@ -152,5 +153,38 @@ describe('with --subscribed', () => {
   ])('%s', async (_, given, source) => {
     const plan = await planOf({ ...common, ...given, options })
     expect(sourceOf({ ...common, ...given, plan, clock: systemClock })).toBeInstanceOf(source)
+  })
+})
+
+describe('an aggregate in an outbox without an archive', () => {
+  const aggregate = { aggregateType: 'Order', aggregateId: '1' }
+  const outbox = {
+    ...OUTBOX,
+    keys: { partitionKey: 'pk', sortKey: 'sk' },
+    environment: { [ENVIRONMENT.retentionSeconds]: '86400' },
+  }
+  const common = {
+    clients: {} as AwsClients,
+    s3: storedArchive({}).client,
+    outbox,
+    eventBusArn: 'arn',
+    now: NOW,
+  }
+
+  it.each([
+    [{ since: SINCE }, false],
+    [{ since: '2026-11-01T00:00:00.000Z' }, true],
+    [{ until: SINCE }, true],
+  ])('is read from its rows for %j, with a warning of expired events: %s', async (range, warns) => {
+    const plan = await planOf({ ...common, options: { aggregate, ...range } })
+    expect(plan.filters).toMatchObject({ aggregate, ...range })
+    expect(sourceOf({ ...common, plan, clock: systemClock })).toBeInstanceOf(RowSource)
+    expect(planLines(plan, outbox, { text: '' }, NOW).join().includes('may have expired')).toBe(warns)
+  })
+
+  it('is refused with advice that works if the table has no sort key', async () => {
+    await expect(planOf({ ...common, outbox: OUTBOX, options: { aggregate, since: SINCE } })).rejects.toThrow(
+      'with --from rows and without --aggregate',
+    )
   })
 })
