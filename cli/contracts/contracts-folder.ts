@@ -1,7 +1,8 @@
-import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { decodeText, EncodingError } from '../../lib/util/decode-text.js'
 import { isPlainObject, parseJson } from '../../lib/util/json.js'
+import { readFileUpTo } from '../../lib/util/read-file.js'
 import { describeAggregateChange, warnOfAggregateChange } from './aggregate-type.js'
 import { type Change, compatible, incompatible } from './compare/rule.js'
 import { compareSchemas } from './compare/schemas.js'
@@ -15,6 +16,10 @@ import {
 import { type ContractWarning, rejectedData, rejectedVersion } from './earlier-events.js'
 import type { JsonSchema } from './schema.js'
 import { typeDeclarations } from './type-declarations.js'
+
+/** Comparing a larger contract could use up the heap. */
+const MAX_FILE_MB = 16
+const MAX_FILE_BYTES: number = MAX_FILE_MB * 1_000_000
 
 /** How a version of an event compares to what is published. */
 export interface Judgement {
@@ -58,6 +63,7 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
   for (const contract of contracts) {
     const file = contractFiles(contract.names.file, contract.version)
     const text = schemaText(contract.schema)
+    assertFits(file.schema, text)
     const published = await read(folder, file.schema)
     if (published instanceof EncodingError) encodingErrors.push(published)
     const judged = judge(contract, text, published)
@@ -71,6 +77,7 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
     if (change !== undefined) aggregateChanges.push({ event, change })
     files.push(planned(file.schema, text, published))
     const types = await typeDeclarations(contract.schema, contract.names.type)
+    assertFits(file.types, types)
     files.push(planned(file.types, types, await read(folder, file.types)))
     names.add(file.schema)
   }
@@ -101,6 +108,15 @@ function planned(name: string, text: string, published: Published): PlannedFile 
   return { name, text, state: published === text ? 'unchanged' : 'outdated' }
 }
 
+/** The next run could not read a larger file. */
+function assertFits(name: string, text: string): void {
+  if (Buffer.byteLength(text) > MAX_FILE_BYTES) throw tooLarge(name, "make the event's schema smaller")
+}
+
+function tooLarge(path: string, fix: string): ContractsError {
+  return new ContractsError(`\`${path}\` is over the limit of ${MAX_FILE_MB} MB for a contract: ${fix}`)
+}
+
 async function list(folder: string): Promise<readonly string[]> {
   try {
     return await readdir(folder)
@@ -113,14 +129,14 @@ async function list(folder: string): Promise<readonly string[]> {
 async function read(folder: string, name: string): Promise<Published> {
   const path = join(folder, name)
   try {
+    const bytes = await readFileUpTo(path, MAX_FILE_BYTES)
+    if (bytes === undefined) throw tooLarge(path, 'restore the published file')
     // Git or an editor may have changed the line endings, or the end of the file.
-    return `${decodeText(await readFile(path), path)
-      .replaceAll('\r\n', '\n')
-      .trimEnd()}\n`
+    return `${decodeText(bytes, path).replaceAll('\r\n', '\n').trimEnd()}\n`
   } catch (error) {
     if (isMissing(error)) return undefined
     if (error instanceof EncodingError) return error
-    throw unreadable(path, error)
+    throw error instanceof ContractsError ? error : unreadable(path, error)
   }
 }
 

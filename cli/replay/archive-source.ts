@@ -9,6 +9,7 @@ import {
   isBlankLine,
   isDamage,
   isInvalidLine,
+  LongLineError,
   readArchivedEvent,
   type TimeRange,
   unpackedLines,
@@ -97,10 +98,13 @@ export class ArchiveSource implements ReplaySource {
         if (!isBehind(line)) yield item
       }
     } catch (error) {
-      if (!isDamage(error)) throw error
+      const isTooLong = error instanceof LongLineError
+      if (!isTooLong && !isDamage(error)) throw error
+      const reason = isTooLong
+        ? `${error.message}, so the rest of the object is not read`
+        : 'the rest of the object cannot be decompressed'
       const place = { key, line: line + 1 }
-      if (!isBehind(place.line))
-        yield { ...malformed(place, 'the rest of the object cannot be decompressed') }
+      if (!isBehind(place.line)) yield malformed(place, reason)
     }
   }
 }

@@ -24,6 +24,7 @@ import {
   erasedLines,
   isBlankLine,
   isDamage,
+  LongLineError,
   parseLine,
   unpackedLines,
 } from './read-archive.js'
@@ -275,7 +276,7 @@ export class ArchiveEraser {
     return []
   }
 
-  /** Undefined if the version is gone. @throws zlib's error if it is damaged, the SDK's error */
+  /** Undefined if the version is gone. @throws zlib's error if it is damaged, LongLineError, the SDK's error */
   async #read(key: string, version: string | undefined, pass: Visit): Promise<Content | undefined> {
     const { client, bucket, aggregates } = this.#options
     const { onEvent, isLeft } = pass
@@ -341,6 +342,7 @@ function originOf({ metadata, bytes }: Download): string {
 }
 
 function explained(error: unknown): unknown {
+  if (error instanceof LongLineError) return error.message
   if (isDamage(error)) return 'it cannot be decompressed'
   return errorName(error) === 'InvalidObjectState'
     ? 'it must be restored from its storage class first'

@@ -126,25 +126,42 @@ export async function readObject(client: S3Client, bucket: string, key: string):
 const NEWLINE = 0x0a
 const OPENING_BRACE = 0x7b
 
+/** The sweeper writes each line from a row of at most 400 KB, which escaping can make six times as long. */
+const MAX_LINE_MB = 64
+
+/** A line is too long to be an event, and reading it could use up the memory. */
+export class LongLineError extends Error {
+  override readonly name: string = 'LongLineError'
+}
+
 /**
  * Decompresses gzip data on demand, and yields its lines as bytes without line endings. Node's `readline` would also
  * split at U+2028, which JSON may contain.
  *
- * @throws zlib's error if the data is damaged, after yielding the lines before the damage
+ * @throws zlib's error if the data is damaged, or LongLineError, after yielding the lines before that
  */
 export async function* unpackedLines(packed: Uint8Array): AsyncGenerator<Buffer, void, undefined> {
   const gunzip = createGunzip()
   gunzip.end(packed)
   let begun: Buffer[] = []
+  let length = 0
+  const append = (part: Buffer): void => {
+    length += part.length
+    if (length > MAX_LINE_MB * 1_000_000)
+      throw new LongLineError(`a line is over the limit of ${MAX_LINE_MB} MB`)
+    begun.push(part)
+  }
   for await (const chunk of gunzip) {
     if (!Buffer.isBuffer(chunk)) throw new TypeError('Expected the gzip stream to return bytes')
     let start = 0
     for (let end = chunk.indexOf(NEWLINE); end >= 0; end = chunk.indexOf(NEWLINE, start)) {
-      yield Buffer.concat([...begun, chunk.subarray(start, end)])
+      append(chunk.subarray(start, end))
+      yield Buffer.concat(begun)
       begun = []
+      length = 0
       start = end + 1
     }
-    if (start < chunk.length) begun.push(chunk.subarray(start))
+    if (start < chunk.length) append(chunk.subarray(start))
   }
   if (begun.length > 0) yield Buffer.concat(begun)
 }

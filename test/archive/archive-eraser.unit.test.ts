@@ -166,6 +166,14 @@ it('reports an old version that is the only copy of other events, and keeps it',
   expect([FIRST, SECOND, key('c')].map((one) => bucket.texts(one).length)).toEqual([1, 2, 0])
 })
 
+it('reports an object with a line of over 64 MB, and does not rewrite it', async () => {
+  const bucket = new VersionedBucket()
+  const stored = bucket.put(FIRST, packed(line('ann-1'), 'x'.repeat(64_000_001), line('bob-1')))
+  const { problems } = await erase(bucket, 'ann')
+  expect(problems).toMatchObject([{ key: FIRST, why: 'a line is over the limit of 64 MB' }])
+  expect(bucket.versions).toEqual([stored])
+})
+
 it('reports what it cannot read, and does not rewrite a damaged object', async () => {
   const bucket = new VersionedBucket()
   const damaged = bucket.put(FIRST, object('ann-1', 'bob-1').subarray(0, -4))

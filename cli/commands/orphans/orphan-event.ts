@@ -1,4 +1,3 @@
-import { readFile } from 'node:fs/promises'
 import { readMessage } from '../../../lib/consumer/message/message.js'
 import type { OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import { isOutboxError } from '../../../lib/errors.js'
@@ -6,9 +5,13 @@ import { escapeNoncharacters } from '../../../lib/event/detail.js'
 import { aggregateKey, fenceTime } from '../../../lib/store/row.js'
 import { decodeText, positionAfter } from '../../../lib/util/decode-text.js'
 import { parseJson } from '../../../lib/util/json.js'
+import { readFileUpTo } from '../../../lib/util/read-file.js'
 import { CliError } from '../errors.js'
 import { eventIdWords, inlineCommand } from '../printed-command.js'
 import type { Orphan } from './find-orphans.js'
+
+/** This leaves room for the largest event in UTF-16. */
+const MAX_DETAIL_FILE_MB = 4
 
 /**
  * The event to publish for an orphan. Its notice is deleted afterwards, so this refuses whatever a consumer could not
@@ -26,7 +29,7 @@ export async function orphanEvent(
     throw new CliError(
       `The message for ${eventId} has no \`event.source\` or \`event.detailType\`, so it cannot be sent. Publish the event from your service, then run ${inlineCommand(`orphans drop ${eventIdWords(eventId)}`)}`,
     )
-  const given = detailFile === undefined ? event.detail : decodeText(await readFile(detailFile), detailFile)
+  const given = detailFile === undefined ? event.detail : await readDetailFile(detailFile)
   const detail = typeof given === 'string' ? given : JSON.stringify(given ?? null)
   const problem = detailProblem(detail, type, eventId)
   if (problem !== undefined)
@@ -44,6 +47,14 @@ export async function orphanEvent(
     // A broken time may be why the event died. Consumers read the real one from the detail.
     time: new Date(Date.parse(time) || fenceTime(diedAt)).toISOString(),
   }
+}
+
+async function readDetailFile(path: string): Promise<string> {
+  const bytes = await readFileUpTo(path, MAX_DETAIL_FILE_MB * 1_000_000)
+  if (bytes !== undefined) return decodeText(bytes, path)
+  throw new CliError(
+    `${path} is over the limit of ${MAX_DETAIL_FILE_MB} MB for --detail. Pass a file with only this event's detail. Nothing was sent`,
+  )
 }
 
 /** Says what is wrong with a detail, without quoting it. Undefined if nothing is. */

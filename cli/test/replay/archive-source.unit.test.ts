@@ -114,6 +114,21 @@ describe('ArchiveSource', () => {
     expect(items.at(-1)).toMatchObject({ kind: 'event', event: { eventId: 'b' } })
   })
 
+  it('names the object that has a line of over 64 MB, and reads a longer object of shorter lines', async () => {
+    const repeat = (text: string) => Array<Buffer>(65).fill(gzipSync(text.padEnd(1_000_000)))
+    const archive = storedArchive({
+      [`${HOUR_9}1.ndjson.gz`]: Buffer.concat([packed(archived('a')), ...repeat('x')]),
+      [`${HOUR_10}1.ndjson.gz`]: Buffer.concat([...repeat('\n'), packed(archived('b'))]),
+    })
+    const items = []
+    for await (const item of sourceOf(archive).read()) items.push(item)
+    expect(items).toMatchObject([
+      { event: { eventId: 'a' } },
+      { place: `line 2 of ${HOUR_9}1.ndjson.gz`, reason: expect.stringContaining('limit of 64 MB') },
+      { event: { eventId: 'b' } },
+    ])
+  })
+
   it('reports a damaged object, and continues with the next one', async () => {
     // The text is longer than the chunk that zlib unpacks in one step.
     const long = Buffer.from(Array.from({ length: 60_000 }, (_, index) => (index * 7919) % 251)).toString(

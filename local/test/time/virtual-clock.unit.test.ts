@@ -146,3 +146,9 @@ describe('VirtualClock.sleep', () => {
     expect(woken).toHaveBeenCalled()
   })
 })
+
+it.each(['advance', 'skip', 'jump'] as const)('%s moves by at most 1,000 years', async (move) => {
+  expect(() => clock[move]('1001y')).toThrow(/`duration` to be at most 1,000 years, got .*1001y/)
+  await clock[move]('1000y')
+  expect((clock.now() - Date.now()) / (24 * 60 * MINUTE)).toBeCloseTo(365_250, 0)
+})

@@ -177,6 +177,7 @@ it.each([
   ['is in Windows-1252', Buffer.from(SAVED, 'latin1'), 'is not valid UTF-8 at line 14, column 26'],
   ['has curly quotes', SAVED.replace('"Order"', '“Order”'), 'is not valid JSON at line 6, column 22'],
   ['has a trailing comma', SAVED.replace('"c1"', '"c1",'), 'is not valid JSON at line 12, column 3'],
+  ['is too large', SAVED.padEnd(4_000_001), 'is over the limit of 4 MB for --detail'],
   ['is cut short', SAVED.slice(0, -1), 'is not valid JSON at line 16, column 1'],
   ['has incomplete metadata', '{"metadata":{"eventId":"e1"},"data":{}}', '`metadata.eventType`'],
   ['has a quoted number', JSON.stringify(detailOf('e1', { schemaVersion: '1' })), '`metadata.schemaVersion`'],
