@@ -1,4 +1,5 @@
 // Notices a replay on the consumer's own stack, although the consumer's events come from another service.
+// A consumer on a bus to which the events are forwarded looks the same, so the warning says only what was checked.
 
 import { isSameQueue } from '../shared/deployment/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
@@ -31,5 +32,5 @@ export async function checkPublisher(
   } catch {
     return undefined
   }
-  return `${name} takes none of this outbox's sources. If its events come from another service, pass the publisher's stack as --stack`
+  return `${name} has no rule or subscriber for this outbox's sources on this outbox's bus`
 }

@@ -14,7 +14,7 @@ export interface PlannedReplay {
   readonly found: SourceSummary
   /** What the plan warns of, beyond what follows from its flags. */
   readonly warnings: readonly string[]
-  /** Set if the consumer takes none of the outbox's sources. The plan shows it, and the report ends with it. */
+  /** Set if the consumer has no rule for the outbox's sources on its bus. The plan shows it, and the report ends with it. */
   readonly publisherWarning?: string
   /** The archive objects that are left out because of their names. */
   readonly unreadObjects: number

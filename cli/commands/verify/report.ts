@@ -11,7 +11,7 @@ import type { Findings } from './verify.js'
 const MAX_LISTED = 50
 const MAX_EARLIER_LISTED = 5
 
-type Reported = Pick<Findings, 'verification' | 'missed' | 'unwanted'>
+type Reported = Pick<Findings, 'verification' | 'missed' | 'unwanted' | 'plainRules' | 'plainSubscribers'>
 
 export function verifyReport(findings: Reported): Report {
   const { verification, missed } = findings
@@ -67,7 +67,8 @@ function resendLines({ since, until, consumers }: Verification): string[] {
 }
 
 /** The loss and its repair come first. Each section ends with an empty line. */
-function findingLines({ verification, unwanted }: Reported, repair: readonly string[] = []): string[] {
+function findingLines(findings: Reported, repair: readonly string[] = []): string[] {
+  const { verification, unwanted } = findings
   const { since, until, events, stacks, consumers, foreignConsumers = [], gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
@@ -76,7 +77,7 @@ function findingLines({ verification, unwanted }: Reported, repair: readonly str
   )
   const sections = [
     [
-      `Checked ${plural(events, 'event')}, published from ${timeText(since)} to ${timeText(until)}, for the consumers in ${stacks.join(', ')}.`,
+      `Checked ${plural(events, 'event')}, published from ${timeText(since)} to ${timeText(until)}, for the consumers in ${stacks.join(', ')}${describeUnchecked(findings)}.`,
     ],
     first === undefined ? [] : textTable(first, others),
     ...consumers.map(missingLines),
@@ -100,6 +101,14 @@ function findingLines({ verification, unwanted }: Reported, repair: readonly str
     ),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines.map(printable), '']))
+}
+
+function describeUnchecked({ plainRules = 0, plainSubscribers = 0 }: Reported): string {
+  const parts = [
+    plainRules > 0 && plural(plainRules, 'plain rule'),
+    plainSubscribers > 0 && plural(plainSubscribers, 'plain subscriber'),
+  ].filter(Boolean)
+  return parts.length === 0 ? '' : `, but not for the targets of ${parts.join(' and ')}`
 }
 
 function section(title: string, lines: readonly string[]): string[] {

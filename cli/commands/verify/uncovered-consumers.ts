@@ -5,14 +5,19 @@
 // runs again as if it did. Each further consumer that wants such a row is a gap. So is such a row that no consumer wants,
 // although one handles its type: the writer's source is then probably wrong.
 
+import { consumerIn } from '../../../lib/deployed-names.js'
 import { parseSources } from '../../../lib/environment.js'
 import { inlineCommand } from '../printed-command.js'
 import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
+import { asRulePattern } from '../shared/deployment/deployed-route.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
+import { findOtherRules, findOtherSubscribers } from '../shared/deployment/listeners.js'
+import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { listUnlistedSources, withRowSources } from '../shared/deployment/row-sources.js'
+import { mayTakeSources } from '../shared/deployment/sources.js'
 import { type FoundSubscriptions, readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { listFirst, shellWord } from '../text.js'
 import type { VerifyContext } from './options.js'
@@ -39,6 +44,8 @@ interface Uncovered {
   readonly uncheckedInApp: string[]
   /** These gaps leave no consumer unchecked. */
   readonly wrongSources: string[]
+  readonly plainRules?: number
+  readonly plainSubscribers?: number
 }
 
 /** Finds nothing with `--consumer`. @throws the SDK's error */
@@ -60,7 +67,29 @@ export async function findUncoveredConsumers(
     gaps: unlisted.map(({ gap }) => gap),
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
     wrongSources,
+    plainRules: (await findOtherRules(deployment, search.routes)).filter(({ isEnabled }) => isEnabled).length,
+    plainSubscribers: await countPlainSubscribers(deployment, search.routes),
   }
+}
+
+/** It makes no new call: the search for consumers has read each subscriber of a queue, and has reported any failure. */
+export async function countPlainSubscribers(
+  deployment: Deployment,
+  routes: readonly ConsumerRoute[],
+): Promise<number> {
+  const sources = parseSources(deployment.outbox.environment)
+  let count = 0
+  for (const subscriber of await findOtherSubscribers(deployment, routes)) {
+    const isPlain =
+      subscriber.targetArn.split(':')[2] !== 'sqs' ||
+      (await deployment.subscriberDetails(subscriber).then(
+        ({ description, systemFilter }) =>
+          consumerIn(description) === undefined && mayTakeSources(asRulePattern(systemFilter), sources),
+        () => false,
+      ))
+    if (isPlain) count += 1
+  }
+  return count
 }
 
 async function findUnlistedGaps(

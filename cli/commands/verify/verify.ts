@@ -40,6 +40,10 @@ export interface Findings {
   readonly unwanted: readonly UnwantedEvents[]
   /** The consumers and stacks of the outbox's app that were not fully checked. `unread-in-app.ts` says which are the app's. */
   readonly uncheckedInApp: readonly string[]
+  /** How many rules send the outbox's events to something other than a consumer. Absent with `--consumer`. */
+  readonly plainRules?: number
+  /** The same for the subscribers of a custom bus. */
+  readonly plainSubscribers?: number
 }
 
 /** `select` throws if the outbox's stack or rows cannot be read. A consumer's failure goes into `errors`. */
@@ -116,6 +120,8 @@ async function reconcile(
     missed: reconciled.filter(({ missing }) => missing.length > 0),
     unwanted,
     uncheckedInApp: [...uncheckedInApp].sort(),
+    plainRules: others.plainRules,
+    plainSubscribers: others.plainSubscribers,
   }
 }
 

@@ -7,7 +7,10 @@ import { join } from 'node:path'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
+import { Rule } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it } from 'vitest'
@@ -41,6 +44,16 @@ function synth(folder: string): string {
   add(ofShop, shop, 'Shipping', 'Placed')
   add(ofShop, stock, 'Repair', 'Cancelled')
   add(ofStock, stock, 'Tracking', 'Placed', ['carrier'])
+  // Both rules ask for the events of `Shop`, so the one in `Stock` gets none.
+  for (const [stack, { eventBus }] of [
+    [shop, ofShop],
+    [stock, ofStock],
+  ] as const)
+    new Rule(stack, 'Plain', {
+      eventBus,
+      eventPattern: { source: ['shop'] },
+      targets: [new SqsQueue(new Queue(stack, 'Audit'))],
+    })
   const { role } = addFunction(stock, 'OnCall')
   for (const outbox of [ofShop, ofStock]) outbox.grantOnCall(role as IRole)
   return app.synth().directory
@@ -134,15 +147,22 @@ it.each([
   ['Repair', '--type Cancelled --yes', 'done: 0 sent'],
   ['Repair', '--dry-run', 'Nothing was sent.'],
 ])(
-  "a replay to %s with %s on the consumer's own stack points to the publisher's",
+  "a replay to %s with %s on the consumer's own stack says that it has no rule there",
   async (name, flags, result) => {
     const { code, text, last } = await outbox(`replay --since 1h --to ${name} ${flags} --stack Stock`)
-    const warning = `${name} takes none of this outbox's sources. If its events come from another service, pass the publisher's stack as --stack`
+    const warning = `${name} has no rule or subscriber for this outbox's sources on this outbox's bus`
     expect(text).toMatch(RegExp(`^warning +${warning}.*${result}`, 'ms'))
     expect(last).toContain(warning)
     expect(code).toBe(0)
   },
 )
+
+it("verify says that it has not checked a plain rule, if one takes the outbox's events", async () => {
+  expect((await outbox('verify --stack Shop')).text).toMatch(
+    /^Checked 1 event, .*, but not for the targets of 1 plain rule\.$/m,
+  )
+  expect((await outbox('verify --stack Stock')).text).toMatch(/for the consumers in Stock\.$/m)
+})
 
 it('a run that finds everything handled is a plain success', async () => {
   expect(await outbox('verify --stack Shop')).toMatchObject({
@@ -151,13 +171,13 @@ it('a run that finds everything handled is a plain success', async () => {
   })
   const { code, text, last } = await outbox('replay --since 1h --to Shipping --subscribed --yes --stack Shop')
   expect({ code, last }).toEqual({ code: 0, last: 'Left out: 1 handled' })
-  expect(text).not.toContain("publisher's stack")
+  expect(text).not.toContain('has no rule')
 })
 
 it("a replay from the publisher's stack to a consumer in another stack has no such warning", async () => {
   const { code, text } = await outbox('replay --since 1h --to Repair --dry-run --stack Shop')
   expect(code, text).toBe(0)
-  expect(text).not.toContain("publisher's stack")
+  expect(text).not.toContain('has no rule')
 })
 
 it('the JSON document of an empty `verify` is still complete', async () => {
