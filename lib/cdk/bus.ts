@@ -130,7 +130,7 @@ export function foreignBusWarnings(outbox: Publisher): readonly Warning[] {
       id: 'foreignBus',
       text:
         `The bus belongs to the account ${there}. Until its policy lets the account ${here} call \`events:PutEvents\` ` +
-        'and `events:DescribeEventBus` there, every event waits: docs/security.md has the policy.',
+        'and `events:DescribeEventBus` there, every event waits: docs/keys-and-networks.md#a-bus-of-another-account has the policy.',
     },
   ]
 }

@@ -42,7 +42,7 @@ export function importedKeyWarnings(key: IKey | undefined): readonly Warning[] {
       text:
         '`encryptionKey` was created outside this app. Its policy must let EventBridge ' +
         'and CloudWatch Logs use it. Otherwise the deployment fails, or events that EventBridge ' +
-        'accepts are not delivered. docs/security.md has the statements.',
+        'accepts are not delivered. docs/keys-and-networks.md#keys has the statements.',
     },
   ]
 }

@@ -56,12 +56,12 @@ export function guardCustomBus(
     // An error would force the user to unguard the classic bus, which is still in use.
     if (scope.migration !== undefined) {
       const text =
-        '`guardEventBus()` guards only the classic bus, because the policy of the custom bus belongs to its owner. Add the statements from docs/security.md to that policy.'
+        '`guardEventBus()` guards only the classic bus, because the policy of the custom bus belongs to its owner. Add the statement from docs/custom-event-bus.md#security to that policy.'
       addWarnings(scope, [{ id: 'unguardedCustomBus', text }])
       return
     }
     throw invalidConfiguration(scope, [
-      "Expected `customEventBus` to be created by an outbox of this stack, so that it can be guarded. A custom bus has one policy, and writing it here would replace its owner's. Leave `guardEventBus()` out, and add the statements from docs/security.md to that policy.",
+      "Expected `customEventBus` to be created by an outbox of this stack, so that it can be guarded. A custom bus has one policy, and writing it here would replace its owner's. Leave `guardEventBus()` out, and add the statement from docs/custom-event-bus.md#security to that policy.",
     ])
   }
   if (guardedOnCustomBus.has(scope)) return

@@ -142,7 +142,7 @@ export const CUSTOM_BUS_CHECKS: readonly Check[] = [
     id: 'custom-bus-guard',
     kind: 'requirement',
     assumption: "The bus policy stops another role from calling PutEvents with the outbox's source.",
-    dependents: ['lib/cdk/guards/bus-guard.ts', 'docs/security.md'],
+    dependents: ['lib/cdk/guards/bus-guard.ts', 'docs/custom-event-bus.md'],
     expected: AS_INTENDED,
     run: guard,
   },
