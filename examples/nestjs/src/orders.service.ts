@@ -15,10 +15,13 @@ export class OrdersService {
 
   place(order: Order): Promise<void> {
     const { id, customerId, total, pointsSpent } = order
-    return this.unit.run(async () => {
-      if (pointsSpent > 0) await this.points.spend(customerId, pointsSpent)
-      this.orders.add(order)
-      this.outbox.enqueue(orderPlaced.create({ aggregateId: id, data: { customerId, total } }))
-    })
+    return this.unit.run(
+      async () => {
+        if (pointsSpent > 0) await this.points.spend(customerId, pointsSpent)
+        this.orders.add(order)
+        this.outbox.enqueue(orderPlaced.create({ aggregateId: id, data: { customerId, total } }))
+      },
+      { attempts: 3 }, // the listener may change the same account meanwhile
+    )
   }
 }
