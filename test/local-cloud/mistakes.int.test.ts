@@ -53,6 +53,11 @@ const OUTSIDE: Case[] = [
     `await post('503'); await post('sent', { method: 'GET' })`,
   ],
   ['reads, and then ignores a 503', `await post('user', { method: 'GET' }); await post('503')`, FAILED],
+  [
+    'ignores a 503, and a look-up that finds nothing',
+    `await post('503'); await post('404', { method: 'GET' })`,
+    FAILED,
+  ],
   ['is redirected, and then ignores a 503', `await post('307'); await post('503')`, FAILED],
   ['retries by itself', `await post('429'); await post('send')`],
   [

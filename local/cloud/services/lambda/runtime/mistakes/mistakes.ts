@@ -73,7 +73,7 @@ export function warnOfMistakes(warn: (text: string, code: string) => void): void
       if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
       if (awsOperationOf(call) === 'GetItem') transaction.calls.push(parseTableInput(call))
     }
-    if (handler?.state === 'running' && call.method === 'GET') noteLookUp(handler, call.host)
+    if (handler?.state === 'running' && call.method === 'GET') return noteLookUp(handler, call.host)
     return handler && effect && noteEffect(handler, effect, report)
   })
 }
@@ -90,9 +90,11 @@ function noteEffect(handler: HandlerRun, effect: Effect, report: Report): OnEnd 
 }
 
 /** After a failed call, a handler may ask the provider whether that call has taken effect anyway. */
-function noteLookUp(handler: HandlerRun, host: string): void {
-  for (const effect of handler.calls)
-    if (effect.host === host && effect.result === 'failed') effect.result = 'looked up'
+function noteLookUp(handler: HandlerRun, host: string): OnEnd {
+  const failed = handler.calls.filter((effect) => effect.host === host && effect.result === 'failed')
+  return (status) => {
+    if (status === 200) for (const effect of failed) effect.result = 'looked up'
+  }
 }
 
 /** Reports the effects of a handler that has returned, unless one has succeeded. That one may be a retry or a fallback. */
