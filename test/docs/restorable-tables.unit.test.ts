@@ -10,3 +10,10 @@ it('each table that a page creates has point-in-time recovery, so that the runbo
   expect(tables.map(({ page }) => page)).toContain('docs/guide/03-consume.md')
   expect(tables.filter(({ code }) => !code.includes('pointInTimeRecoveryEnabled: true'))).toEqual([])
 })
+
+it("the guide's production tables have deletion protection, and a change of `tableProps` keeps it", () => {
+  const samples = ['03-consume', '08-deploy', '09-change']
+    .flatMap((name) => codeBlocks(`docs/guide/${name}.md`))
+    .filter(({ code }) => /new TableV2\(|tableProps:/.test(code))
+  expect(samples.map(({ code }) => code.includes('deletionProtection: true'))).toEqual([true, true, true])
+})

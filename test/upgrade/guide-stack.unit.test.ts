@@ -109,7 +109,12 @@ it.each(RELEASES.slice(RELEASES.indexOf('0.9.0')))(
 it("the manual's replacement for `tableProps` gives 0.8.0 the same table", async () => {
   const [before, after] = [new Stack(new App(), 'Shop'), new Stack(new App(), 'Shop')]
   const yourProps = { source: 'shop' }
-  runSample(before, readSamples('docs/guide/09-change.md', ['tableProps:']), { AttributeType, yourProps })
+  // The page says that the rollback loses `deletionProtection`.
+  const code = readSamples('docs/guide/09-change.md', ['tableProps:']).replace(
+    'deletionProtection: true,',
+    '',
+  )
+  runSample(before, code, { AttributeType, yourProps })
   const { TransactionalOutbox } = await releaseConstructs('0.8.0')
   const outbox = new TransactionalOutbox(after, 'Outbox', yourProps)
   const replacement = readSamples('docs/older-releases.md', ['addGlobalSecondaryIndex'])
@@ -119,9 +124,11 @@ it("the manual's replacement for `tableProps` gives 0.8.0 the same table", async
 })
 
 it("today's guide has a stack that this test can build once it is released", () => {
-  expect(logicalIds(synthesise(readSamples(GUIDE, SAMPLES), today))).toContainEqual(
-    expect.stringMatching(/^OutboxVerifier/),
-  )
+  const template = synthesise(readSamples(GUIDE, SAMPLES), today)
+  template.hasResourceProperties('AWS::DynamoDB::GlobalTable', {
+    Replicas: [{ DeletionProtectionEnabled: true }],
+  })
+  expect(logicalIds(template)).toContainEqual(expect.stringMatching(/^OutboxVerifier/))
 }, 60_000)
 
 it('a release fails if its guide has no production stack', () => {

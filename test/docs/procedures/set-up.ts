@@ -32,6 +32,8 @@ export const CONFIRM: ConsumerSpec = {
   source: 'stock',
 }
 
+export type Service = 'Shop' | 'Stock'
+
 /** What differs from one deployment to the next. */
 export interface Version {
   readonly source: string
@@ -50,6 +52,10 @@ export interface Version {
   readonly stockTable?: TableAttributesV2
   /** Wraps the shop's outbox in a construct, and gives it the table and the archive that it had. */
   readonly moved?: { readonly table: TableAttributesV2; readonly bucketName: string }
+  /** The new stream of each table that was deleted and restored. */
+  readonly streams?: Partial<Record<Service, string>>
+  /** The service whose release has a bug, in the shop's writer or in the stock service's consumer. */
+  readonly faulty?: Service
   readonly tag?: string
   /** Whether the on-call role also has the grants for `erase`. */
   readonly mayErase?: true
@@ -91,6 +97,7 @@ function addStacks(app: App, version: Version, code: string): void {
     const handler = functionIn(stack, `${spec.name}Function`, {
       SPEC: JSON.stringify(spec),
       LOG_TABLE: table.tableName,
+      ...(spec.publishes && version.faulty === 'Stock' && { IS_FAULTY: '1' }),
     })
     table.grant(handler, 'dynamodb:UpdateItem')
     return handler
@@ -99,18 +106,27 @@ function addStacks(app: App, version: Version, code: string): void {
   const stock = reservations && new Stack(app, 'Stock')
   stock?.addStackDependency(shop)
   if (stock)
-    addStockService(stock, { ...reservations, source }, { eventBus, handlerOf, table: version.stockTable })
+    addStockService(
+      stock,
+      { ...reservations, source },
+      { eventBus, handlerOf, table: version.stockTable, tableStreamArn: version.streams?.Stock },
+    )
 
   const onCallRole = addOnCallRole(shop)
   const outbox = runGuide(shop, {
     scope: moved ? new Construct(shop, 'Messaging') : shop,
-    ordersFunction: functionIn(shop, 'Orders', { TYPE: type, REMINDER: reminder }),
+    ordersFunction: functionIn(shop, 'Orders', {
+      TYPE: type,
+      REMINDER: reminder,
+      ...(version.faulty === 'Shop' && { IS_FAULTY: '1' }),
+    }),
     shippingFunction: handlerOf(shop, shipping),
     shipping: definitionOf(shipping),
     shipments,
     outboxProps: {
       source,
       eventBus,
+      tableStreamArn: version.streams?.Shop,
       ...(moved && {
         ...importedTable(shop, moved.table),
         archive: Bucket.fromBucketName(shop, 'Archive', moved.bucketName),
@@ -147,10 +163,15 @@ interface StockProps {
   readonly eventBus: EventBus
   readonly handlerOf: (stack: Stack, spec: ConsumerSpec, table: ITable) => LambdaFunction
   readonly table?: TableAttributesV2
+  readonly tableStreamArn?: string
 }
 
 /** Like the checkout app's stock service, it keeps its items and its consumer's inbox in its outbox's table. */
-function addStockService(stack: Stack, spec: ConsumerSpec, { eventBus, handlerOf, table }: StockProps): void {
+function addStockService(
+  stack: Stack,
+  spec: ConsumerSpec,
+  { eventBus, handlerOf, table, tableStreamArn }: StockProps,
+): void {
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: CONFIRM.source,
     eventBus,
@@ -160,6 +181,7 @@ function addStockService(stack: Stack, spec: ConsumerSpec, { eventBus, handlerOf
     retention: Duration.days(14),
     archive: true,
     sweeper: { interval: Duration.minutes(5) },
+    tableStreamArn,
     ...(table && importedTable(stack, table)),
   })
   outbox.grantOnCall(addOnCallRole(stack))
@@ -176,7 +198,12 @@ function addOnCallRole(stack: Stack): IRole {
 
 function importedTable(stack: Stack, attributes: TableAttributesV2) {
   const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
-  return { table: TableV2.fromTableAttributes(stack, 'Table', attributes), tableHas }
+  return {
+    table: TableV2.fromTableAttributes(stack, 'Table', attributes),
+    tableHas,
+    tableProps: undefined,
+    tableStreamArn: undefined,
+  }
 }
 
 /** Runs the guide's stack, with some more props. */
