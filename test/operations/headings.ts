@@ -52,7 +52,6 @@ export const SERVICE_PROCEDURES = ['Follow a request across services', 'Stop a l
 export const PROCEDURES = [
   'Drain after an outage',
   'Redrive many dead letters',
-  'Restore from a backup',
   'Reconnect the stream',
   'Replace a deleted mapping',
   'Remove an outbox',
@@ -60,8 +59,10 @@ export const PROCEDURES = [
 
 /** These are tested with `PROCEDURES`, but are on pages of the appendix. */
 export const RARE_PROCEDURES = [
+  'Restore under a new name',
   'Slow the outbox down after an outage',
   'Take over the rows of a lost Region',
 ] as const
 
-export const AFTER_A_RESTORE = 'Repair a consumer after a restore'
+/** test/docs/procedures follows these. */
+export const REPAIRS = ['Repair damaged items', 'Restore a deleted table'] as const

@@ -18,8 +18,8 @@ import { thingHappened } from '../support/events.js'
 import { runAwsCli } from './aws-cli.js'
 import { PROCEDURES, RARE_PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
-import { restoreStubs } from './set-up-restore.js'
-import { runCommand, type Step, testSections } from './test-sections.js'
+import { copyTable, settingStubs } from './set-up-restore.js'
+import { files, runCommand, type Step, testSections } from './test-sections.js'
 
 // Each test simulates many minutes.
 vi.setConfig({ testTimeout: 240_000 })
@@ -175,7 +175,7 @@ testSections(setup, [...RARE_PROCEDURES, ...PROCEDURES], {
     for (const event of others) expect(await statusOf(event)).toBe('PUBLISHED')
   },
 
-  'Restore from a backup': async (step) => {
+  'Restore under a new name': async (step) => {
     const stopped = { names: { consumer: 'Idle', writer: cloud.physicalId('Shop/Writer') } }
     await step(
       'aws lambda put-function-concurrency --function-name <writer> --reserved-concurrent-executions 0',
@@ -186,16 +186,11 @@ testSections(setup, [...RARE_PROCEDURES, ...PROCEDURES], {
     const event = await writeOne('at the restore point')
     const names = {
       'new table': 'Restored',
-      'table ARN': tableArn(tableName),
       'new table ARN': tableArn('Restored'),
       'TTL attribute': 'expiresAt',
-      time: new Date(cloud.clock.now()).toISOString(),
     }
-    const stubs = restoreStubs(documents, tableName)
-    await step(
-      'aws dynamodb restore-table-to-point-in-time --source-table-name <table> --target-table-name <new table> --restore-date-time <time>',
-      { names, stubs },
-    )
+    const stubs = settingStubs(names['new table ARN'])
+    await copyTable(documents, tableName, names['new table'])
     expect(await step('aws dynamodb describe-table --table-name <new table>', { names })).toContain(
       '"TableStatus": "ACTIVE"',
     )
@@ -217,10 +212,7 @@ testSections(setup, [...RARE_PROCEDURES, ...PROCEDURES], {
       'aws dynamodb update-continuous-backups --table-name <new table> --point-in-time-recovery-specification PointInTimeRecoveryEnabled=true',
       { names, stubs },
     )
-    await step(
-      'aws dynamodb get-resource-policy --resource-arn <table ARN> --query Policy --output text > policy.json',
-      { names, stubs },
-    )
+    files.set('policy.json', '{"Statement":[]}')
     await step(
       'aws dynamodb put-resource-policy --resource-arn <new table ARN> --policy file://policy.json',
       { names, stubs },

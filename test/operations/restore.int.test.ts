@@ -1,4 +1,5 @@
-// Restores a consumer's table, the outbox's and an inbox's own, in an app of three stacks. procedures.int.test.ts runs the `aws` commands.
+// Follows docs/from-an-older-backup.md for a consumer's table, the outbox's and an inbox's own, in an app of three stacks.
+// procedures.int.test.ts runs the `aws` commands.
 
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
 import { Lambda } from '@aws-sdk/client-lambda'
@@ -12,8 +13,7 @@ import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { sampleWith } from '../docs/stack-samples.js'
 import { runCli } from '../support/cli/run-cli.js'
-import { readRunbook } from '../support/docs/runbook.js'
-import { AFTER_A_RESTORE } from './headings.js'
+import { readSections } from '../support/docs/runbook.js'
 import { restoreTable, setUpApp } from './set-up-restore.js'
 
 vi.setConfig({ testTimeout: 240_000 })
@@ -59,18 +59,13 @@ async function readEffects(consumer: string): Promise<number[]> {
   return noted.flatMap(({ sk, seen }) => seen.map(() => Number(sk))).sort()
 }
 
-it("the runbook brings back what the restore of a consumer's table undid, and repeats no outside effect", async () => {
+it('after a switch to an earlier copy, the old inbox keeps an outside effect from repeating', async () => {
   const oldTable = cloud.physicalId('Shop/Shipments')
-  const { commands = [] } = readRunbook().find(({ heading }) => heading === AFTER_A_RESTORE) ?? {}
-  const [recover = '', , replay = '', resume = '', , verify = ''] = commands.toSorted().map((command) =>
-    command
-      .replace(/^outbox | --stack <stack>/g, '')
-      .replace('<table>', oldTable)
-      .replace('<time>', '1d')
-      .replace('<end>', '1s'),
-  )
-  // test/docs/procedures runs the other two commands, which are for a handler that publishes.
-  expect(commands).toHaveLength(6)
+  const [command = ''] =
+    readSections('from-an-older-backup.md').find(({ heading }) => heading.includes('already switched'))
+      ?.commands ?? []
+  const recover = command.replace(/^outbox | --stack <stack>/g, '').replace('<old table>', oldTable)
+  const verify = 'verify --since 1d'
   await place(1, 2)
   inboxTable = await restoreTable(documents, oldTable, 'Shipments2')
   await place(3, 4, 5)
@@ -78,14 +73,18 @@ it("the runbook brings back what the restore of a consumer's table undid, and re
   await cloud.deploy(synth({ inboxTable }))
   await cloud.clock.advance('1m')
 
-  const warning = /If you restored .* don't recover this inbox.*Replay/
+  const warning = /restored backup.*#if-you-have-already-switched-tables/
   expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover Shipping`))
   expect(await run('recover Shipping --from inbox:Shipping --dry-run')).toMatch(warning)
   expect(await run(verify)).not.toContain('Every published event is accounted for')
 
   await run(recover.replaceAll('<consumer>', 'Mail'))
-  await run(replay.replace('<consumer>', 'Shipping'))
-  await run(resume.replace('<consumer>', 'Shipping'))
+  const { Items = [] } = await documents.scan({ TableName: oldTable })
+  for (const Item of Items)
+    if (Item['pk'] === 'Shipping') await documents.put({ TableName: 'Shipments2', Item })
+  await run(recover.replaceAll('<consumer>', 'Shipping'))
+  await run('resume --consumer Shipping')
+  for (const consumer of ['Mail', 'Shipping']) await run(`replay --to ${consumer} --aggregate Order/4`)
   await cloud.clock.advance('1m')
   expect(await readEffects('Shipping')).toEqual([1, 2, 3, 4, 5])
   // The other three mails are noted in the old table.
@@ -95,12 +94,13 @@ it("the runbook brings back what the restore of a consumer's table undid, and re
   expect(await run('doctor')).toMatch(/\nok +left behind /)
 })
 
-it("the outbox's restored table deploys in the runbook's order, and sends no event that the restore undid", async () => {
+it("with the outbox's table gone, its backup deploys in the page's order", async () => {
   const oldTable = cloud.physicalId('Shop/Outbox/Table')
-  await run('pause')
   outboxTable = await restoreTable(documents, oldTable, 'Orders2')
   const version = { inboxTable, outboxTable }
-  await place(6)
+  await dynamodb.deleteTable({ TableName: oldTable })
+  await run('pause --consumer Shipping')
+  await run('pause')
   const assembly = synth(version)
   await expect(cloud.deploy(assembly)).rejects.toThrow(/export/i)
   await cloud.deploy(assembly, { stacks: ['Api'] })
@@ -108,21 +108,19 @@ it("the outbox's restored table deploys in the runbook's order, and sends no eve
   await cloud.deploy(synth({ ...version, grantsPause: false }), { stacks: ['Ops'] })
   await cloud.deploy(assembly)
   await run('resume')
+  await run('resume --consumer Shipping')
   await place(7)
   expect((await readEffects('Shipping')).filter((order) => order > 5)).toEqual([7])
-
-  const warning = /If you restored .* don't recover these events/
-  expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover --from`))
-  expect(await run(`recover --from ${oldTable} --dry-run`)).toMatch(warning)
+  expect(await run('doctor')).toMatch(/\nok +mapping source /)
 })
 
-it("a consumer's own inbox is restored with the runbook's sample, and `recover` names `inbox.keys` without it", async () => {
+it("a consumer's own inbox is restored with the page's sample, and `recover` names `inbox.keys` without it", async () => {
   const oldTable = cloud.physicalId('Shop/Outbox/Notify/Inbox')
   const table = await restoreTable(documents, oldTable, 'Notified2')
   await place(8)
   await run('pause --consumer Notify')
   await place(9)
-  const code = sampleWith('docs/operations.md', "keys: { partitionKey: 'pk' }")
+  const code = sampleWith('docs/from-an-older-backup.md', "keys: { partitionKey: 'pk' }")
   const recover = `recover Notify --from inbox:${oldTable}/Notify`
 
   await cloud.deploy(

@@ -4,13 +4,13 @@ import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
 import { readRunbook } from '../support/docs/runbook.js'
 import {
-  AFTER_A_RESTORE,
   CONNECTIONS,
   CONSUMERS,
   DEAD_LETTERS,
   DELIVERY,
   NO_ALARM,
   PROCEDURES,
+  REPAIRS,
   SERVICE_ALARMS,
   SERVICE_PROCEDURES,
   SWEEPS,
@@ -40,7 +40,7 @@ const tested: readonly string[] = [
   ...SERVICE_ALARMS,
   ...SERVICE_PROCEDURES,
   ...PROCEDURES,
-  AFTER_A_RESTORE,
+  ...REPAIRS,
 ]
 
 it('each runbook section that has commands belongs to exactly one integration test', () => {
@@ -53,11 +53,13 @@ it('each alarm has an integration test that raises it', () => {
 })
 
 it('each procedure has the parts When, Steps, It worked when and Side effects', () => {
+  // "Restore from a backup" only helps the reader to choose a procedure.
   const procedures = sections.filter(
-    ({ chapter, heading }) => chapter === 'Procedures' && heading !== chapter,
+    ({ chapter, heading }) =>
+      chapter === 'Procedures' && heading !== chapter && heading !== 'Restore from a backup',
   )
   expect(procedures.map(({ heading }) => heading).sort()).toEqual(
-    [...SERVICE_PROCEDURES, ...CONNECTIONS, ...PROCEDURES, AFTER_A_RESTORE].sort(),
+    [...SERVICE_PROCEDURES, ...CONNECTIONS, ...PROCEDURES, ...REPAIRS].sort(),
   )
   for (const { heading, text } of procedures)
     expect([heading, ...[...text.matchAll(/^- \*\*(.+?):\*\* /gm)].map(([, label]) => label)]).toEqual([

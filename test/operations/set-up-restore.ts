@@ -7,7 +7,7 @@ import {
   UpdateTableCommand,
   UpdateTimeToLiveCommand,
 } from '@aws-sdk/client-dynamodb'
-import { type DynamoDBDocumentClient, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { type DynamoDBDocumentClient, PutCommand, paginateScan } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
@@ -21,7 +21,11 @@ import { bundleFunction } from '../support/cloud/bundle-function.js'
 import type { Stubs } from './aws-cli.js'
 
 /** Like a restore, this copies the keys, indexes and items, but not the stream or the TTL setting. */
-async function copyTable(documents: DynamoDBDocumentClient, from: string, TableName: string): Promise<void> {
+export async function copyTable(
+  documents: DynamoDBDocumentClient,
+  from: string,
+  TableName: string,
+): Promise<void> {
   const { Table: source } = await documents.send(new DescribeTableCommand({ TableName: from }))
   await documents.send(
     new CreateTableCommand({
@@ -36,8 +40,8 @@ async function copyTable(documents: DynamoDBDocumentClient, from: string, TableN
       })),
     }),
   )
-  const { Items = [] } = await documents.send(new ScanCommand({ TableName: from }))
-  for (const Item of Items) await documents.send(new PutCommand({ TableName, Item }))
+  for await (const { Items = [] } of paginateScan({ client: documents }, { TableName: from }))
+    for (const Item of Items) await documents.send(new PutCommand({ TableName, Item }))
 }
 
 /** Copies a table as it is now, and switches on the copy's stream and TTL. Returns what the app needs to import it. */
@@ -56,30 +60,17 @@ export async function restoreTable(
   return { tableArn: table?.TableArn, tableStreamArn: table?.LatestStreamArn, grantIndexPermissions: true }
 }
 
-/** The local cloud has no backups, and no API for a table's policy. These stubs check the commands' input, and copy the table. */
-export function restoreStubs(documents: DynamoDBDocumentClient, tableName: string): Stubs {
-  const Policy = '{"Statement":[]}'
+/** The local cloud has no backups, and no API for a table's policy. These stubs check the commands' input. */
+export function settingStubs(tableArn: string, attachPolicy?: () => void): Stubs {
   return {
-    'dynamodb restore-table-to-point-in-time': async ({
-      SourceTableName,
-      TargetTableName,
-      RestoreDateTime,
-    }) => {
-      expect(SourceTableName).toBe(tableName)
-      expect(RestoreDateTime).toBeInstanceOf(Date)
-      await copyTable(documents, tableName, String(TargetTableName))
-    },
-    'dynamodb get-resource-policy': async ({ ResourceArn }) => {
-      expect(ResourceArn).toContain(`:table/${tableName}`)
-      return { Policy }
-    },
     'dynamodb put-resource-policy': async (input) => {
-      expect(input).toEqual({ ResourceArn: expect.stringContaining(':table/Restored'), Policy })
+      expect(input).toEqual({ ResourceArn: tableArn, Policy: expect.any(String) })
+      attachPolicy?.()
     },
-    'dynamodb update-continuous-backups': async ({ TableName, PointInTimeRecoverySpecification: wanted }) => {
-      expect({ TableName, wanted }).toEqual({
-        TableName: 'Restored',
-        wanted: { PointInTimeRecoveryEnabled: true },
+    'dynamodb update-continuous-backups': async (input) => {
+      expect(input).toEqual({
+        TableName: tableArn.split('/')[1],
+        PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true },
       })
     },
   }
@@ -89,7 +80,7 @@ interface Version {
   /** The restored tables, which take the place of the app's own. */
   readonly outboxTable?: TableAttributesV2
   readonly inboxTable?: TableAttributesV2
-  /** The table that the consumer `Notify` made for itself, and the runbook's code that passes it. */
+  /** The table that the consumer `Notify` made for itself, and the page's code that passes it. */
   readonly ownInbox?: { readonly table: TableAttributesV2; readonly code: string }
   /** Whether `Ops` has a role with `grantPause`, which imports the relay's mapping. @default true */
   readonly grantsPause?: boolean
@@ -148,7 +139,7 @@ export async function setUpApp(): Promise<(version: Version) => string> {
     outbox.grantReadWrite(writer.addEnvironment('SCHEMA_VERSION', '1'))
     const pipeline = addFunction(new Stack(app, 'Ops'), 'Pipeline')
     outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
-    // The runbook says that this grant can stay in another stack.
+    // The page says that this grant can stay in another stack.
     outbox.grantOnCall(addFunction(new Stack(app, 'People'), 'OnCall').role as IRole)
     if (grantsPause) outbox.grantPause(pipeline)
     return app.synth().directory

@@ -25,7 +25,7 @@ type FollowDoctor = (finding?: string) => Promise<string>
 type Scenario = (step: Step, followDoctor: FollowDoctor) => Promise<void>
 
 /** These pages have the procedures that few teams need. */
-const APPENDIX_PAGES = ['multi-region.md', 'rare-repairs.md']
+const APPENDIX_PAGES = ['from-an-older-backup.md', 'multi-region.md', 'rare-repairs.md']
 
 const DOCTOR = 'outbox doctor --stack <stack>'
 
@@ -125,8 +125,8 @@ export async function runCommand(
   return `${result.out}${result.error}`
 }
 
-/** What commands have redirected with `>`, by the file's name. */
-const files = new Map<string, string>()
+/** What commands have redirected with `>`, and what the reader has saved, by the file's name. */
+export const files = new Map<string, string>()
 
 function readIfFile(word: string): string {
   const [, name] = /^fileb?:\/\/(.+)/.exec(word) ?? []

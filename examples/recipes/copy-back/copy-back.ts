@@ -50,5 +50,5 @@ export async function copyBack(options: CopyBackOptions): Promise<void> {
       )
       if (change) console.log(`${++changed}: ${change}`)
     }
-  console.log(`${changed} items ${write ? 'were' : 'would be'} changed`)
+  console.log(`Items ${write ? 'changed' : 'to change'}: ${changed}`)
 }

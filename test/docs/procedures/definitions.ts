@@ -13,15 +13,27 @@ export interface ConsumerSpec {
   readonly effects?: 'outside'
   /** It returns for the events that occurred from this time on. Milliseconds since the epoch. */
   readonly until?: number
-  /** For which events it publishes a `StockReserved`. That event's `aggregateId` is the ID of its cause. */
-  readonly publishes?: 'always' | 'unless replayed'
+  /** It publishes a `StockReserved` for each event. That event's `aggregateId` is the ID of its cause. */
+  readonly publishes?: true
   /** Where it notes its effects. This stays when its name changes. */
   readonly log: string
 }
 
 /** The writer places an order, or registers a customer. */
 export type Request =
-  { readonly order: number; readonly remindAt?: number } | ({ readonly customer: string } & Timing)
+  | { readonly order: number; readonly remindAt?: number; readonly sale?: Pick<Sale, 'product' | 'isPaid'> }
+  | ({ readonly customer: string } & Timing)
+
+/** An order for one unit. If it is not paid, its reminder is its deadline. */
+export interface Sale {
+  readonly product: string
+  readonly order: string
+  readonly isPaid: boolean
+  /** The shop's part of the price. */
+  readonly price: number
+}
+
+export const productKey = (product: string) => ({ pk: `PRODUCT#${product}`, sk: 'PRODUCT' })
 
 /** What the writer has committed. */
 export interface Written {
@@ -44,7 +56,12 @@ interface Timing {
 export interface Data extends Timing {
   readonly total?: number
   readonly cents?: number
+  readonly sale?: Sale
+  /** What the stock service has decided about the sale. */
+  readonly outcome?: string
 }
+
+export const amountOf = (version: number): Data => (version === 1 ? { total: 20 } : { cents: 2_000 })
 
 const schema = {
   '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value: value as Data }) },

@@ -1,7 +1,7 @@
 // Follows the pages' procedures on one app with two services, under traffic, as the roles of `grantOnCall`. Each test
 // builds on the last, and a test at the end counts the effects of them all.
 
-import { DeleteTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { S3 } from '@aws-sdk/client-s3'
 import { SQS } from '@aws-sdk/client-sqs'
 import { DynamoDBDocument, paginateQuery } from '@aws-sdk/lib-dynamodb'
@@ -14,6 +14,7 @@ import { restoreTable } from '../../operations/set-up-restore.js'
 import { sampleWith } from '../stack-samples.js'
 import type { ConsumerSpec } from './definitions.js'
 import { attempt, commandsIn, follow, type Reading, redriveAll, type } from './follow.js'
+import { repairDamagedItems, restoreDeletedTable, rollBackRelease } from './repairs.js'
 import {
   cloud,
   deploy,
@@ -31,7 +32,7 @@ import {
   write,
   written,
 } from './running-app.js'
-import { DEPLOY, type Version } from './set-up.js'
+import { DEPLOY, type Service, type Version } from './set-up.js'
 
 vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 })
 useShortPolls()
@@ -42,7 +43,10 @@ const OPERATE = 'docs/guide/10-operate.md'
 const LEFTOVERS = 'docs/leftovers.md'
 const REBUILD = 'docs/recipes/rebuild-a-view.md'
 const REPAIR = 'docs/recipes/repair.md'
-const RUNBOOK = 'docs/operations.md'
+
+/** `npm run test:long` repeats each repair on the other service's table. */
+const services = (usual: Service): Service[] =>
+  process.env['OUTBOX_LONG_TESTS'] === '1' ? ['Shop', 'Stock'] : [usual]
 
 const sqs = new SQS(cloud.clientConfig)
 const s3 = new S3({ ...cloud.clientConfig, forcePathStyle: true })
@@ -194,10 +198,6 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     const withPaid = (one: ConsumerSpec) => ({ ...one, types: [...one.types, 'OrderPaid'] })
     const consumers = { shipping: withPaid(version.shipping), reservations: withPaid(version.reservations) }
     await follow(CHANGE, 'Add an event type', { changes: [consumers, { type: 'OrderPaid' }] })
-    await cloud.clock.advance('10s')
-    // The replay after the restore would hide a loss from the final count. Only orders have a number as their ID.
-    const wrong = await findWrongEffects(version.reservations)
-    expect(wrong.filter((line) => / of \d+,/.test(line))).toEqual([])
   })
 
   it('an event type is renamed while its events are scheduled', async () => {
@@ -266,6 +266,10 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     })
   })
 
+  it.each(services('Stock'))('a damaged price in %s is repaired during a sale', repairDamagedItems)
+  it.each(services('Stock'))('a release of %s is rolled back during a sale', rollBackRelease)
+  it.each(services('Shop'))('the deleted table of %s is restored during a sale', restoreDeletedTable)
+
   it("the stock service's table changes while the shop's events keep coming", async () => {
     const [former, TableName] = [stockTableName(), 'Stock-Changed']
     const change: { stockTable?: Version['stockTable'] } = {}
@@ -282,40 +286,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
       until: /^pending +0\n[\s\S]*^dead +0$/m,
     })
     expect(printed).toMatch(/^paused +consumer Reservations$/m)
-  })
-
-  it("the stock service's table is restored, and its consumer repeats its writes but publishes nothing again", async () => {
-    const TableName = stockTableName()
-    const stockTable = await restoreTable(documents, TableName, 'Stock-Restored')
-    await write(1_000)
-    await cloud.clock.advance('1m')
-    let end = ''
-    const fill = (command: string, stack: string) =>
-      command
-        .replace('<stack>', stack)
-        .replace('<consumer>', 'Reservations')
-        .replace('<time>', '1d')
-        .replace('<end>', end)
-    const { reservations } = version
-    const repair = () =>
-      follow(RUNBOOK, 'Repair a consumer after a restore', {
-        changes: [{ reservations: { ...reservations, publishes: 'unless replayed' } }, { reservations }],
-        fill: (command) => (command.includes(' recover ') ? undefined : fill(command, 'Shop')),
-        until: /Reservations +0 waiting, 0 dead/,
-      })
-    const noteTime = () => {
-      end = new Date(cloud.clock.now()).toISOString()
-    }
-    await follow(RUNBOOK, 'Restore from a backup', {
-      changes: [{ stockTable }],
-      byHand: { 'Restore the table to': noteTime, 'Repair each consumer': repair },
-      // test/operations runs the commands about the new table and about other stacks.
-      fill: (command, step) =>
-        /<new table>|<other stack>/.test(command)
-          ? undefined
-          : fill(command, step.includes('_(outbox)_') ? 'Stock' : 'Shop'),
-    })
-    await documents.send(new DeleteTableCommand({ TableName }))
+    expect(printed.match(/^Found .*#if-you-have-already-switched-tables/gm)).toHaveLength(2)
   })
 
   it('the outbox moves, and a replay still finds the archived events and leaves out a dropped one', async () => {
@@ -328,7 +299,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     const tableArn = cloud.attribute('Shop/Outbox/Table', 'Arn')
     const table = {
       tableArn,
-      tableStreamArn: cloud.attribute('Shop/Outbox/Table', 'StreamArn'),
+      tableStreamArn: version.streams?.Shop ?? cloud.attribute('Shop/Outbox/Table', 'StreamArn'),
       grantIndexPermissions: true,
     }
     const oldName = await outboxName()

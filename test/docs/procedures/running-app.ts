@@ -18,7 +18,7 @@ export let version: Version & { readonly reservations: ConsumerSpec } = {
   schemaVersion: 1,
   shipping: { name: 'Shipping', log: 'shipping', types: ['OrderPlaced', 'OrderNoted'], order: 'fromFirst' },
   others: [{ name: 'Mail', log: 'mail', types: TYPES }],
-  reservations: { name: 'Reservations', log: 'reservations', types: TYPES, publishes: 'always' },
+  reservations: { name: 'Reservations', log: 'reservations', types: TYPES, publishes: true },
 }
 
 const synth = await setUpVersions()
@@ -47,12 +47,19 @@ export async function request(input: Request): Promise<string> {
 
 let order = 41
 let isWriting = true
+let product: string | undefined
+
+/** Sets what the next orders buy. */
+export function setProduct(name: string | undefined): void {
+  product = name
+}
 
 /** Places an order, unless the writers are stopped. @param remindIn when its reminder falls due, in milliseconds */
-export async function write(remindIn?: number): Promise<void> {
+export async function write(remindIn?: number, isPaid = true): Promise<void> {
   if (!isWriting) return
   order += 1
-  await request({ order, remindAt: remindIn === undefined ? undefined : cloud.clock.now() + remindIn })
+  const remindAt = remindIn === undefined ? undefined : cloud.clock.now() + remindIn
+  await request({ order, remindAt, sale: product === undefined ? undefined : { product, isPaid } })
 }
 
 /** Reminders keep falling due while the writers are stopped. */

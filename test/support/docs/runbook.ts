@@ -37,7 +37,7 @@ export function readSections(name: string): readonly Section[] {
     })
 }
 
-function commandsOf(text: string): string[] {
+export function commandsOf(text: string): string[] {
   const blocks = [...text.matchAll(BLOCK)].filter(([, language]) => language === 'sh')
   const inBlocks = blocks.flatMap(([, , code = '']) => shellLines(code))
   const inline = [...text.replace(BLOCK, '').matchAll(INLINE)].map(([, code = '']) => code)

@@ -1,0 +1,98 @@
+// test/docs/procedures runs the runbook's call on a running app.
+
+import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import { copyBack } from '../../examples/recipes/copy-back/copy-back.js'
+import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
+
+type Options = Parameters<typeof copyBack>[0]
+
+const engine = useDynamoDbEngine()
+const TEAPOT = { pk: 'PRODUCT#teapot', sk: 'PRODUCT' }
+
+async function setUp(oldItems: object[], liveItems: object[], keys?: Options['keys']) {
+  const layout = keys && { keys, ttlAttribute: 'expiresAt' }
+  const { tableName: backupName } = await engine.table(layout)
+  const { tableName, client, sent } = await engine.table(layout)
+  const db = DynamoDBDocument.from(client)
+  for (const Item of oldItems) await db.put({ TableName: backupName, Item })
+  for (const Item of liveItems) await db.put({ TableName: tableName, Item })
+  sent.length = 0
+  const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+  onTestFinished(() => log.mockRestore())
+  const repair: Options['repair'] = (old, live) => (live ? { ...live, price: old['price'] } : old)
+  /** Returns what the script printed. */
+  const run = async (options: Partial<Options> = {}) => {
+    log.mockClear()
+    await copyBack({ client: db, tableName, backupName, keys, select: () => true, repair, ...options })
+    return log.mock.calls.join('\n')
+  }
+  const readLive = async () =>
+    (await db.scan({ TableName: tableName })).Items?.map(({ obRevision: _, ...item }) => item)
+  return { run, readLive, sent, db, tableName }
+}
+
+it('only prints, unless it is told to write, and a second run changes nothing', async () => {
+  const { run, readLive, sent } = await setUp(
+    [{ ...TEAPOT, price: 20, stock: 9 }],
+    [{ ...TEAPOT, price: 0, stock: 4 }],
+  )
+  expect(await run()).toMatch(/price: 0.* becomes .*price: 20.*\nItems to change: 1$/)
+  expect(sent).toEqual(['Scan', 'GetItem'])
+  expect(await run({ write: true })).toContain('Items changed: 1')
+  expect(await readLive()).toEqual([{ ...TEAPOT, price: 20, stock: 4 }])
+  expect(await run({ write: true })).toBe('Items changed: 0')
+})
+
+it('writes a change that `repair` makes to `live` itself', async () => {
+  const { run, readLive } = await setUp([{ ...TEAPOT, price: 20 }], [{ ...TEAPOT, price: 0 }])
+  await run({ write: true, repair: (old, live) => live && Object.assign(live, { price: old['price'] }) })
+  expect(await readLive()).toEqual([{ ...TEAPOT, price: 20 }])
+})
+
+it('keeps a sale that comes between its read and its write', async () => {
+  const { run, readLive, db, tableName } = await setUp(
+    [{ ...TEAPOT, price: 20, stock: 9 }],
+    [{ ...TEAPOT, price: 0, stock: 4 }],
+  )
+  const sales = [{ ...TEAPOT, price: 0, stock: 3 }]
+  db.middlewareStack.add((next, { commandName }) => async (request) => {
+    const Item = commandName === 'TransactWriteItemsCommand' && sales.pop()
+    if (Item) await db.put({ TableName: tableName, Item })
+    return next(request)
+  })
+  await run({ write: true })
+  expect(await readLive()).toEqual([{ ...TEAPOT, price: 20, stock: 3 }])
+})
+
+it.each([
+  [
+    { partitionKey: 'PK', sortKey: 'SK' },
+    { PK: 'teapot', SK: 'PRODUCT', price: 20 },
+  ],
+  [{ partitionKey: 'pk' }, { pk: 'teapot', price: 20 }],
+])('brings back a deleted item with the keys %j, and asks for `keys` without them', async (keys, item) => {
+  const { run, readLive } = await setUp([{ ...item, obRevision: 'old' }], [], keys)
+  await expect(run({ keys: undefined })).rejects.toThrow('Set `keys`')
+  await run({ write: true })
+  expect(await readLive()).toEqual([item])
+})
+
+it('reads no live item that `select` leaves out', async () => {
+  const { run, sent } = await setUp([TEAPOT], [])
+  await run({ write: true, select: () => false })
+  expect(sent).toEqual(['Scan'])
+})
+
+it("brings back the outbox's and the inbox's items only on request, and changes none that exist", async () => {
+  const published = { pk: 'OUTBOX#Order#1', sk: 'a', obStatus: 'PUBLISHED' }
+  const deleted = [
+    { pk: 'OUTBOX#Order#2', sk: 'b', obStatus: 'PENDING' },
+    { pk: `INBOX#Mail#${crypto.randomUUID()}`, sk: 'a' },
+  ]
+  const { run, readLive } = await setUp([{ ...published, obStatus: 'PENDING' }, ...deleted], [published])
+  await run({ write: true })
+  expect(await readLive()).toEqual([published])
+  await run({ write: true, withOutboxItems: true })
+  expect(new Set(await readLive())).toEqual(new Set([published, ...deleted]))
+})
