@@ -52,9 +52,23 @@ type Flag = readonly [flag: string, value: string | true | undefined]
 
 const runningTarget: AsyncLocalStorage<ConsumerOptions> = new AsyncLocalStorage()
 
+export type LocalCloudAddress = Pick<OperateOptions, 'region'> & { readonly endpointUrl: string }
+
+const localCloud: AsyncLocalStorage<LocalCloudAddress> = new AsyncLocalStorage()
+
+/** The AWS CLI has no `--local`, and its version 1 ignores AWS_ENDPOINT_URL. So its commands need this address. */
+export function withLocalCloudAddress<Result>(address: LocalCloudAddress, work: () => Result): Result {
+  return localCloud.run(address, work)
+}
+
+/** The local cloud that printed commands must reach, if there is one. */
+export function targetedLocalCloud(): LocalCloudAddress | undefined {
+  return runningTarget.getStore()?.json ? undefined : localCloud.getStore()
+}
+
 /** Commands that `work` prints repeat these options. With `--json` they don't, because scripts add their own. */
 export function withCommandTarget<Result>(options: ConsumerOptions, work: () => Result): Result {
-  return runningTarget.run(options.json ? {} : options, work)
+  return runningTarget.run(options.json ? { json: true } : options, work)
 }
 
 /**
@@ -81,12 +95,17 @@ export function inlineCommand(words: string, target?: ConsumerOptions): string {
   return `\`${outboxCommand(words, target)}\``
 }
 
-/** A command of the AWS CLI, for the same profile and Region. @param words what follows `aws` */
+/** A command of the AWS CLI, for the same profile, Region and endpoint. @param words what follows `aws` */
 export function awsCommand(
   words: string,
-  { profile, region }: OperateOptions = runningTarget.getStore() ?? {},
+  { profile, region, endpointUrl }: OperateOptions = { ...runningTarget.getStore(), ...targetedLocalCloud() },
 ): string {
-  return ['aws', words, ...formatFlag(['--region', region]), ...formatFlag(['--profile', profile])].join(' ')
+  const flags: Flag[] = [
+    ['--region', region],
+    ['--profile', profile],
+    ['--endpoint-url', endpointUrl || undefined],
+  ]
+  return ['aws', words, ...flags.flatMap(formatFlag)].join(' ')
 }
 
 /** An event's ID as the last of a command's words. Without the two dashes, the ID `--all` would select every event. */

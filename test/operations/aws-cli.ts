@@ -33,7 +33,8 @@ export async function runAwsCli(
   if (sdk === undefined)
     throw new Error(`Expected one of ${Object.keys(SERVICES).join(', ')}, got ${service}`)
   const commandName = `${operation.replace(/(?:^|-)([a-z])/g, (_, letter: string) => letter.toUpperCase())}Command`
-  const input = parseFlags(Reflect.get(construct(sdk.module, commandName, {}), 'schema'), flags)
+  const schema = Reflect.get(construct(sdk.module, commandName, {}), 'schema')
+  const input = parseFlags(schema, withoutEndpoint(cloud, flags))
   const stub = stubs[`${service} ${operation}`]
   if (stub !== undefined) return stub(input)
   const client = construct(sdk.module, sdk.client, cloud.clientConfig)
@@ -48,6 +49,11 @@ function construct(module: object, className: string, argument: object): object 
   const found: unknown = Reflect.get(module, className)
   if (typeof found !== 'function') throw new Error(`Expected the SDK to have ${className}, got none`)
   return Reflect.construct(found, [argument])
+}
+
+/** A command that `doctor` prints ends with the cloud's endpoint. Any other endpoint stays, and fails as an unknown flag. */
+function withoutEndpoint({ endpoint }: LocalCloud, words: readonly string[]): readonly string[] {
+  return words.slice(-2).join(' ') === `--endpoint-url ${endpoint}` ? words.slice(0, -2) : words
 }
 
 function callMethod(target: object, method: string, ...args: readonly unknown[]): unknown {
@@ -154,7 +160,7 @@ export function tailLog(
   words: readonly string[],
   before: ReadonlyMap<string, number>,
 ): string {
-  const [group = '', ...flags] = words
+  const [group = '', ...flags] = withoutEndpoint(cloud, words)
   const { logicalId } = cloud.resources('AWS::Logs::LogGroup').find(({ ref }) => ref === group) ?? {}
   if (logicalId === undefined) throw new Error(`Expected the name of a log group, got ${group}`)
   const found = cloud

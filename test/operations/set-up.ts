@@ -17,6 +17,7 @@ import { Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
+import * as printedCommand from '../../cli/commands/printed-command.js'
 import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { avoidFullHour } from '../support/cloud/full-hour.js'
@@ -93,6 +94,8 @@ export async function setUpRunbook({
   })
   await avoidFullHour(cloud)
   const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  // These tests imitate CloudWatch Logs, so `doctor` must suggest `aws logs tail`, as it does on AWS.
+  const localCloud = vi.spyOn(printedCommand, 'targetedLocalCloud').mockReturnValue(undefined)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const queues = new SQSClient(cloud.clientConfig)
   const lambda = new LambdaClient(cloud.clientConfig)
@@ -100,6 +103,7 @@ export async function setUpRunbook({
   afterAll(async () => {
     await cloud.stop()
     now.mockRestore()
+    localCloud.mockRestore()
     for (const client of [documents, queues, lambda, alarms]) client.destroy()
     await rm(folder, { recursive: true })
   })

@@ -99,15 +99,17 @@ export class Deployment {
 
   /** AWS CLI commands that delete whatever has not been deleted yet. A local cloud ends with the run, and needs none. */
   deleteCommands(): string[] {
-    const { region, profile, localClock } = this.#target
+    const { region, profile, endpoint, localClock } = this.#target
     if (localClock !== undefined) return []
+    // The target's endpoint may be for STS alone, but this variable is for every service.
+    const endpointUrl = endpoint && process.env['AWS_ENDPOINT_URL']
     return [
       ...[...this.#stacks].flatMap((name) => [
         `cloudformation delete-stack --stack-name ${name}`,
         `cloudformation wait stack-delete-complete --stack-name ${name}`,
       ]),
       ...[...this.#buckets].map((bucket) => `s3 rb s3://${bucket} --force`),
-    ].map((command) => awsCommand(command, { profile, region }))
+    ].map((command) => awsCommand(command, { profile, region, endpointUrl }))
   }
 
   async #deleteOnce(tool: 'cdk' | 'sdk'): Promise<string[]> {

@@ -45,6 +45,12 @@ it("a command of the AWS CLI repeats the Region, so that it does not reach the p
   )
 })
 
+it('a command of the AWS CLI repeats the endpoint, without its password', () => {
+  expect(
+    withCommandTarget({ endpointUrl: 'http://me:secret@localhost:1' }, () => awsCommand('sqs list-queues')),
+  ).toBe('aws sqs list-queues --endpoint-url http://localhost:1')
+})
+
 it.each(['e1', '--all'])('the ID %s stays an argument beside --local', async (id) => {
   const printed = outboxCommand(`redrive ${eventIdWords(id)}`, { local: true })
   expect(await parse(printed)).toMatchObject({ args: [id], local: true })

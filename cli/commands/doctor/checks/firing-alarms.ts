@@ -1,11 +1,11 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
-import { awsCommand, outboxCommand } from '../../printed-command.js'
+import { outboxCommand } from '../../printed-command.js'
 import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Answer, type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
-import { suggestLogCommand } from '../log-command.js'
+import { formatLogCommand, suggestLogCommand } from '../log-command.js'
 import { suggestCauseCommands } from './alarm-causes.js'
 
 type Context = ConsumerContext & Partial<Pick<DoctorContext, 'outbox'>>
@@ -28,7 +28,7 @@ export const firingAlarms: Check<Context> = {
     for (const { name, description } of firing) {
       const [meaning] = description.split(/ Run `| \S*docs\/operations\.md#/)
       const runbook = `follow ${description.slice(description.lastIndexOf('docs/'))}`
-      const commands = await listCommands(name, description, context)
+      const commands = new Set(await listCommands(name, description, context))
       answers.push(warning(`${name} is firing. ${meaning}`, [...commands, runbook].join(', then ')))
     }
     return answers
@@ -64,7 +64,7 @@ async function findHandler(alarm: string, { alarms, consumers }: Context): Promi
 
 /** An alarm's command ends with `--stack`, which can be a placeholder, and lacks flags such as `--region`. */
 function retargetCommand(quoted: string): string {
-  if (quoted.startsWith('`aws ')) return `\`${awsCommand(quoted.slice('`aws '.length, -1))}\``
+  if (quoted.startsWith('`aws ')) return formatLogCommand(quoted.slice('`aws '.length, -1))
   const words = /^`npx outbox (.+?) --stack[ =]/.exec(quoted)?.[1]
   return words === undefined ? quoted : `\`npx ${outboxCommand(words)}\``
 }

@@ -51,11 +51,16 @@ export const guarantees: Check<ConsumerContext> = {
 
 export const outboxAlarms: Check = {
   name: 'alarms',
-  run: async ({ outbox, alarms }) => {
+  run: async ({ outbox, alarms, functions }) => {
     const all = await alarms()
     const name = outbox.environment[ENVIRONMENT.name]
     if (name === undefined) return unknown("Cannot tell which alarms are the outbox's", 'pass --stack <name>')
-    return answerOf('The outbox: ', [notifying(all.ofOutbox(name), TOPIC)])
+    // The check `functions` says why they cannot be read.
+    const variables = (await functions().catch(() => undefined))?.sweeper?.Environment?.Variables
+    const lacksVerify = variables !== undefined && variables[ENVIRONMENT.hasVerifier] === undefined
+    // That is no warning, because `verify` may run in CI instead.
+    const verify = lacksVerify ? [{ text: 'no `verify` is scheduled in its stack' }] : []
+    return answerOf('The outbox: ', [notifying(all.ofOutbox(name), TOPIC), ...verify])
   },
 }
 

@@ -249,8 +249,8 @@ it('names a resource that cannot be deleted, and deletes the rest', async () => 
     'Error: First run:\n  empty stuck',
   ])
   expect(printed.split('To delete the rest')[1]?.match(/aws .*/g)).toEqual([
-    `aws cloudformation delete-stack --stack-name ${name}-tiny ${WHERE}`,
-    `aws cloudformation wait stack-delete-complete --stack-name ${name}-tiny ${WHERE}`,
+    `aws cloudformation delete-stack --stack-name ${name}-tiny ${WHERE} --endpoint-url ${cloud.endpoint}`,
+    `aws cloudformation wait stack-delete-complete --stack-name ${name}-tiny ${WHERE} --endpoint-url ${cloud.endpoint}`,
   ])
   await s3.send(new DeleteObjectCommand({ Bucket: 'stuck', Key: 'a/b' }))
   await cloudFormation.send(new DeleteStackCommand({ StackName: `${name}-tiny` }))
@@ -276,7 +276,9 @@ it('writes the report and prints the commands if the credentials expire during t
   expect(report.leftovers).toContainEqual(
     expect.stringContaining(`Bucket ${name}: Your credentials have expired`),
   )
-  expect(printed.split('To delete the rest')[1]).toContain(`aws s3 rb s3://${name} --force ${WHERE}`)
+  expect(printed.split('To delete the rest')[1]).toContain(
+    `aws s3 rb s3://${name} --force ${WHERE} --endpoint-url ${cloud.endpoint}`,
+  )
   cloud.faults.clear()
   await s3.send(new DeleteBucketCommand({ Bucket: name }))
 })

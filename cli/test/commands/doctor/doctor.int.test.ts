@@ -39,6 +39,7 @@ function mask(text: string): string {
     [bus]: '<bus>',
   })
     .replace(setup.deadLetterQueueUrl, '<url>')
+    .replaceAll(`--endpoint-url ${cloud.endpoint}`, '--endpoint-url <endpoint>')
     .replace(/arn:aws:iam::\d+:\S+/, '<you>')
     .replace(/:\d{12}:/g, ':<account>:')
 }
@@ -73,7 +74,7 @@ it('finds nothing wrong with a healthy outbox', async () => {
       'ok  other rules  none',
       'ok  archive  there is none',
       'ok  waiting for archive  none',
-      'warning  alarms  The outbox: alarms notify nobody',
+      'warning  alarms  The outbox: alarms notify nobody; no `verify` is scheduled in its stack',
       '  → set `monitoring: { topic }` on the outbox',
       'ok  your permissions  <you> has all read permissions',
       '25 ok, 0 problems, 0 unknown, 1 warning',
@@ -165,7 +166,7 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  time to live  It is DISABLED: published events never expire',
     "→ timeToLiveAttribute: 'obExpiresAt' on the table, and ttlAttribute: 'obExpiresAt' on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table",
     expect.stringMatching(/^problem {2}relay mapping {2}It is Disabl(ed|ing): events wait for the sweeper$/),
-    '→ aws lambda update-event-source-mapping --uuid <mapping> --enabled',
+    '→ aws lambda update-event-source-mapping --uuid <mapping> --enabled --region us-east-1 --endpoint-url <endpoint>',
     'problem  mapping filter  There is no filter, so every change to the table invokes the relay',
     restore,
     'problem  mapping settings  it ignores partial responses: delivered events are sent again',
@@ -180,7 +181,7 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  redrive queue  Its redrive policy does not name the dead-letter queue, so the SQS console cannot move notices',
     undo,
     'problem  relay-failure queue  The stream mapping discarded records: 1 message',
-    '→ the sweeper delivers their events, so purge the queue afterwards with `aws sqs purge-queue --queue-url <failures>`; docs/operations.md#relay-failures',
+    '→ the sweeper delivers their events, so purge the queue afterwards with `aws sqs purge-queue --queue-url <failures> --region us-east-1 --endpoint-url <endpoint>`; docs/operations.md#relay-failures',
     "problem  rows' Regions  Rows wait for Regions where this table has no replica: 1 for eu-west-1",
     "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1 --local <folder> --bus gone`",
     'problem  stray rows  An invalid owner, shard or due time hides 1 row from the sweeper: event-3 of Thing/3',
@@ -189,7 +190,7 @@ it('finds manual changes, and says how to fix each', async () => {
     '→ docs/operations.md#oldest-pending-age; `outbox list --status pending --local <folder> --bus gone`',
     'problem  dead letters  1 event is dead, 1 without a notice yet',
     '→ `outbox list --status dead --local <folder> --bus gone`, fix the cause, then `outbox redrive --all --local <folder> --bus gone`',
-    'warning  alarms  The outbox: alarms notify nobody',
+    'warning  alarms  The outbox: alarms notify nobody; no `verify` is scheduled in its stack',
     '→ set `monitoring: { topic }` on the outbox',
     '12 ok, 12 problems, 1 unknown, 1 warning',
     '',

@@ -6,7 +6,7 @@ import { systemClock } from '../../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { setUpVersions, type Version } from '../../../../test/docs/procedures/set-up.js'
 import { runAwsCli } from '../../../../test/operations/aws-cli.js'
-import { runInShop } from '../../../../test/support/cli/run-cli.js'
+import { runCli, runInShop } from '../../../../test/support/cli/run-cli.js'
 import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import { shellWords } from '../../../../test/support/docs/shell.js'
 import type { Finding } from '../../../commands/doctor/check.js'
@@ -111,6 +111,13 @@ it("gives each of the guide's 18 alarms a command with the real names", async ()
       Object.entries(expected).map(([alarm, command = '']) => [alarm, expect.stringContaining(command)]),
     ),
   )
+
+  const { out } = await runInShop(cloud, ['doctor'])
+  expect(out).not.toContain('logs tail')
+  expect(out).toContain(
+    "→ read the logs in the local cloud's terminal, then follow docs/operations.md#oldest-pending-age",
+  )
+  expect(out).not.toContain('no `verify` is scheduled')
 })
 
 it('prints the commands that switch on blocked functions and disabled rules', async () => {
@@ -142,6 +149,11 @@ it('prints the commands that switch on blocked functions and disabled rules', as
     expect.stringMatching(/^ok: \S+ is disabled, so the alarm no-heartbeat fires/),
     expect.stringMatching(/^problem: No enabled rule on shop sends events to Shipping/),
   ])
+  vi.stubEnv('AWS_ENDPOINT_URL', cloud.endpoint)
+  const { out } = await runCli(['doctor', '--stack', 'Shop', '--region', cloud.region])
+  for (const command of findings.flatMap(commandsIn))
+    expect(out).toContain(`${command} --region ${cloud.region} --endpoint-url ${cloud.endpoint}`)
+
   for (const command of findings.flatMap(commandsIn)) await aws(command)
   expect(await switchedOff(0)).toEqual([])
 })

@@ -46,6 +46,8 @@ const inbox = (effects: string) => ({
 })
 
 interface Given {
+  /** More of the outbox's resources. */
+  readonly resources?: object
   readonly variables?: Readonly<Record<string, string>>
   /** Null for a container image. */
   readonly runtime?: string | null
@@ -105,6 +107,7 @@ async function run(check: string, given: Given) {
       return NextToken ? { MetricAlarms: alarms } : { CompositeAlarms: given.composites, NextToken: 'more' }
     })
   const context = await doctorContextOf(clients, {
+    ...given.resources,
     name: 'Shop',
     tableName: 'table',
     keys: { partitionKey: 'pk' },
@@ -164,6 +167,20 @@ it("judges the outbox's alarms apart from its consumers'", async () => {
     'ok The outbox: alarms go to OnCall (subscribers not checked)',
   )
   expect((await run('alarms', { alarms: DENIED })).text).toMatch(/^unknown You lack permission/)
+})
+
+it.each([
+  [{}, '; no `verify` is scheduled in its stack'],
+  [{ [ENVIRONMENT.hasVerifier]: 'true' }, ''],
+  [{ [ENVIRONMENT.hasVerifier]: 'hourly' }, ''],
+])('says without a warning if no `verify` is scheduled: %j', async (variables, clause) => {
+  const resources = { stack: 'Shop', sweeperFunctionName: 'sweeper' }
+  const { text } = await run('alarms', {
+    resources,
+    variables,
+    alarms: [alarm('Shop', 'dead-letters', NOTIFYING)],
+  })
+  expect(text).toBe(`ok The outbox: alarms go to OnCall (subscribers not checked)${clause}`)
 })
 
 describe("connections, if the construct's rule is disabled", () => {
