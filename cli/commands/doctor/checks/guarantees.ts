@@ -90,7 +90,7 @@ function handling(consumer: Consumer): Part[] {
 function effects({ inbox, effects: kind }: Consumer): Part {
   if (inbox === undefined) return { text: 'effects can repeat (no inbox)' }
   if (kind === 'transaction') return { text: 'writes through `tx` happen once' }
-  if (kind === 'outside') return { text: 'an effect repeats only after a crash or an error' }
+  if (kind === 'outside') return { text: 'an effect repeats only after a crash, an error or a timeout' }
   return { text: 'an inbox skips duplicates (the stack does not say which kind)' }
 }
 

@@ -141,7 +141,7 @@ describe('guarantee', () => {
 
   // biome-ignore format: one case per line is easier to scan
   it.each<[string, Given, RegExp]>([
-    ['outside effects', { variables: inbox('outside') }, /^ok Mail: an effect repeats only after a crash or an error; /],
+    ['outside effects', { variables: inbox('outside') }, /^ok Mail: an effect repeats only after a crash, an error or a timeout; /],
     ['a repeatable consumer', { variables: RETRY }, /^ok Mail: effects can repeat \(no inbox\); retried for 1 day;[^→]+$/],
     ['no `retry`', { variables: {} }, /^warning .* at most 5 times, 3 minutes apart; dead letters expire within 4 days;.* → declare it with `defineConsumer`[^;]+$/],
     ['Python', { runtime: 'python3.13' }, /^warning Mail: effects can repeat \(python3.13 gets no inbox .*; tried at most 5 times.* → .*Node.js/],
