@@ -41,6 +41,7 @@ export class ShopStack extends Stack {
       entry: fileURLToPath(new URL('../src/lambda.js', import.meta.url)), // in dist, like this stack
       bundling: {
         externalModules: [
+          // Nest's optional packages
           '@nestjs/microservices',
           '@nestjs/websockets',
           'class-transformer',
