@@ -78,9 +78,20 @@ it.each([
   expect(await readLive()).toEqual([item])
 })
 
-it('reads no live item that `select` leaves out', async () => {
+it('names a deleted item that `repair` leaves alone', async () => {
+  const { run, readLive } = await setUp([TEAPOT], [])
+  expect(await run({ write: true, repair: (_, live) => live })).toMatch(/^Stays missing .*PRODUCT#teapot/)
+  expect(await readLive()).toEqual([])
+})
+
+it('refuses the live table as its copy', async () => {
+  const { run, tableName } = await setUp([], [TEAPOT])
+  await expect(run({ backupName: tableName })).rejects.toThrow('Set `backupName` to the copy')
+})
+
+it('reads no live item that `select` leaves out, and fails if it chooses none', async () => {
   const { run, sent } = await setUp([TEAPOT], [])
-  await run({ write: true, select: () => false })
+  await expect(run({ write: true, select: () => false })).rejects.toThrow('`select` chose no item')
   expect(sent).toEqual(['Scan'])
 })
 
@@ -91,7 +102,7 @@ it("brings back the outbox's and the inbox's items only on request, and changes 
     { pk: `INBOX#Mail#${crypto.randomUUID()}`, sk: 'a' },
   ]
   const { run, readLive } = await setUp([{ ...published, obStatus: 'PENDING' }, ...deleted], [published])
-  await run({ write: true })
+  await expect(run({ write: true })).rejects.toThrow('`select` chose no item')
   expect(await readLive()).toEqual([published])
   await run({ write: true, withOutboxItems: true })
   expect(new Set(await readLive())).toEqual(new Set([published, ...deleted]))

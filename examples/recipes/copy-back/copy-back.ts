@@ -14,7 +14,7 @@ interface CopyBackOptions {
   readonly keys?: { readonly partitionKey: string; readonly sortKey?: string }
   /** Chooses those of your items in the copy that may be damaged. */
   readonly select: (old: Item) => boolean
-  /** Returns the right item, or `live` to leave it alone. `live` is undefined if the item was deleted. */
+  /** Returns the whole right item, or `live` to leave it alone. `live` is undefined if the item was deleted. */
   readonly repair: (old: Item, live: Item | undefined) => Item | undefined
   /** Also puts back the outbox's and the inbox's deleted items. Those that exist are never changed. */
   readonly withOutboxItems?: boolean
@@ -28,7 +28,9 @@ const show = (item?: Item): string =>
 export async function copyBack(options: CopyBackOptions): Promise<void> {
   const { client, tableName, backupName, keys, select, repair, withOutboxItems, write } = options
   const { partitionKey, sortKey } = keys ?? { partitionKey: 'pk', sortKey: 'sk' }
+  if (tableName === backupName) throw new Error('Set `backupName` to the copy, and not to the live table')
   const outbox = new Outbox({ client, tableName, keys, source: 'repair' }) // It publishes nothing.
+  let selected = 0
   let changed = 0
   for await (const { Items = [] } of paginateScan({ client }, { TableName: backupName }))
     for (const { obRevision: _, ...old } of Items) {
@@ -36,12 +38,14 @@ export async function copyBack(options: CopyBackOptions): Promise<void> {
         throw new Error(`Set \`keys\` to the names of the key attributes of ${backupName}`)
       const isYours = !isOutboxKey(old[partitionKey])
       if (isYours ? !select(old) : !withOutboxItems) continue
+      selected += 1
       const Key = { [partitionKey]: old[partitionKey], ...(sortKey && { [sortKey]: old[sortKey] }) }
       const change = await outbox.transact(
         async (tx) => {
           const live = await tx.get({ Key })
           const before = show(live) // `repair` may change `live` itself.
           const right = isYours ? repair(old, live) : (live ?? old)
+          if (!live && !right) console.log(`Stays missing from ${tableName}: ${show(Key)}`)
           if (!right || show(right) === before) return undefined
           if (write) tx.put({ Item: right })
           return `${before} becomes ${show(right)}`
@@ -50,5 +54,6 @@ export async function copyBack(options: CopyBackOptions): Promise<void> {
       )
       if (change) console.log(`${++changed}: ${change}`)
     }
+  if (selected === 0) throw new Error(`\`select\` chose no item of ${backupName}. Check both`)
   console.log(`Items ${write ? 'changed' : 'to change'}: ${changed}`)
 }
