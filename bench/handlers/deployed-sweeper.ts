@@ -9,6 +9,7 @@ import { LambdaClock } from '../drain/lambda-clock.js'
 
 /** The default `sweeper.timeout`. All times are milliseconds. */
 const TIMEOUT = 55_000
+const REAL_TIMEOUT = 900_000
 const CALL_TIME = 20
 const UPLOAD_TIME = 40
 const UPLOAD_BYTES_PER_MILLISECOND = 30_000
@@ -44,5 +45,8 @@ http.handle = (request) => {
 
 export function handler(event: unknown, context: Context): Promise<void> {
   const end = clock.now() + TIMEOUT
-  return sweep(event, { ...context, getRemainingTimeInMillis: () => end - clock.now() })
+  // Middy asks first, and sets a real timer. On a busy machine, a simulated minute can take longer than a real one.
+  const firstAnswer = [REAL_TIMEOUT]
+  const getRemainingTimeInMillis = (): number => firstAnswer.pop() ?? end - clock.now()
+  return sweep(event, { ...context, getRemainingTimeInMillis })
 }
