@@ -9,6 +9,7 @@ export {
   deliveryOf,
   isOutboxKey,
   Outbox,
+  OutboxUnitOfWork,
   PermanentError,
   RetryLaterError,
   withoutOutboxItems,
