@@ -47,7 +47,7 @@ describe('the outbox under random faults and interleavings', () => {
 
 describe('the simulations', () => {
   // The seed is fixed, so that the coverage test does not depend on luck.
-  const sample = fc.sample(fc.tuple(simulationSettings, steps(400)), { numRuns: 60, seed: 26 })
+  const sample = fc.sample(fc.tuple(simulationSettings, steps(400)), { numRuns: 100, seed: 26 })
 
   it('repeat exactly with the same settings and steps', async () => {
     for (const [settings, randomSteps] of sample.slice(0, 3)) {
