@@ -12,6 +12,7 @@ import type { RunningCloud } from './start-local-cloud.js'
 
 interface Workload {
   readonly path: string
+  readonly kind: 'function' | 'container'
   readonly caller: Caller
   readonly variables: JsonRecord
   /** The names of the secrets and environment files that ECS would load. Only AWS has their values. */
@@ -25,7 +26,7 @@ export interface WorkloadEnvironment extends Pick<Workload, 'leftOut'> {
 /** @throws LocalCloudError with the candidates, when no function or container has that path */
 export function findWorkloadEnvironment(
   path: string,
-  { stacks, keys, endpoint, region }: RunningCloud,
+  { stacks, keys, endpoint, region, standIns, imported }: RunningCloud,
 ): WorkloadEnvironment {
   const workloads = stacks
     .all()
@@ -40,10 +41,11 @@ export function findWorkloadEnvironment(
       `There is no function or ECS container '${path}' in the local cloud. It has: ${candidates.join(', ') || 'none'}.`,
     )
   }
+  if (workload.kind === 'container') standIns.listContainers()
   const declared = Object.entries(workload.variables)
     // Libraries take these to mean that they run in Lambda.
     .filter(([name]) => !name.startsWith('AWS_LAMBDA_'))
-    .map(([name, value]) => [name, String(value)])
+    .map(([name, value]) => [name, imported.localValue(String(value))])
   return {
     variables: {
       ...Object.fromEntries(declared),
@@ -64,6 +66,7 @@ function workloadsOf(stack: DeployedStack, resource: PhysicalResource): readonly
   if (type === TASK_DEFINITION)
     return recordsIn(properties['ContainerDefinitions']).map((container) => ({
       path: `${path}/${container['Name']}`,
+      kind: 'container',
       caller: callerWith(properties['TaskRoleArn']),
       variables: Object.fromEntries(
         recordsIn(container['Environment']).map(({ Name, Value }) => [Name, Value ?? '']),
@@ -78,6 +81,7 @@ function workloadsOf(stack: DeployedStack, resource: PhysicalResource): readonly
   return [
     {
       path,
+      kind: 'function',
       caller: { ...callerWith(properties['Role']), sourceArn: resource.provisioned.attributes['Arn'] },
       variables: asRecord(asRecord(properties['Environment'])['Variables']),
       leftOut: [],

@@ -1,9 +1,13 @@
 import { devNull } from 'node:os'
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { LocalCloud, loadIamSimulator } from '../cloud/index.js'
 import { workloadResources } from './support/workload-template.js'
 import { writeAssembly } from './support/write-assembly.js'
+
+const QUEUE_URL = 'https://sqs.eu-west-1.amazonaws.com/111122223333/imported'
+const QUEUE_ARN = 'arn:aws:sqs:eu-west-1:111122223333:imported'
+const BUS_ARN = 'arn:aws:events:eu-west-1:111122223333:event-busv2/company/abc123'
 
 const NESTED = {
   Resources: {
@@ -29,8 +33,27 @@ describe('cloud.environmentOf', () => {
     const Resources = {
       ...workloadResources({
         CURRENCY: '{{resolve:ssm:/shop/currency}}',
-        QUEUE_URL: 'https://sqs.eu-west-1.amazonaws.com/111122223333/imported',
+        QUEUE_URL,
+        QUEUE_ARN,
+        BUS_ARN,
       }),
+      TaskPolicy: {
+        Type: 'AWS::IAM::Policy',
+        Properties: {
+          PolicyName: 'send',
+          Roles: [{ Ref: 'TaskRole' }],
+          PolicyDocument: {
+            Version: '2012-10-17',
+            Statement: [
+              {
+                Effect: 'Allow',
+                Action: ['sqs:SendMessage', 'events:PutEvents'],
+                Resource: [QUEUE_ARN, BUS_ARN],
+              },
+            ],
+          },
+        },
+      },
       Jobs: {
         Type: 'AWS::CloudFormation::Stack',
         Metadata: { 'aws:asset:path': 'jobs.json' },
@@ -66,10 +89,12 @@ describe('cloud.environmentOf', () => {
     expect(await cloud.invoke('Shop/Reader', {})).toMatchObject({ payload: 'ran' })
   })
 
-  it("points a container's variables at stand-ins and at the local copy of an imported queue", () => {
+  it("points a container's variables at stand-ins and at the local copies of the imports that its role may use", () => {
     expect(cloud.environmentOf('Shop/Task/web')).toMatchObject({
       CURRENCY: 'EUR',
       QUEUE_URL: cloud.physicalId('imported'),
+      QUEUE_ARN: `arn:aws:sqs:${cloud.region}:${cloud.accountId}:imported`,
+      BUS_ARN: cloud.physicalId('company'),
     })
     expect(cloud.standIns().map(({ name }) => name)).toEqual(['ssm:/shop/currency'])
     expect(cloud.environmentOf('Shop/Task/proxy')).not.toHaveProperty('CURRENCY')
@@ -102,5 +127,41 @@ describe('cloud.environmentOf', () => {
     expect(() => cloud.environmentOf('Shop/Task/webb')).toThrow(
       /no function or ECS container 'Shop\/Task\/webb' .* It has: Shop\/Task\/web, .*Shop\/Reader/,
     )
+  })
+})
+
+describe('a container whose variables name what only AWS has', () => {
+  async function start(standIns = {}) {
+    const Resources = workloadResources({
+      CURRENCY: '{{resolve:ssm:/shop/currency}}',
+      TABLE_ARN: 'arn:aws:dynamodb:eu-west-1:111122223333:table/legacy',
+      QUEUE_URL,
+      BUS_ARN,
+    })
+    const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources } } } })
+    onTestFinished(assembly.remove)
+    const cloud = await LocalCloud.start({ assembly: assembly.directory, standIns })
+    onTestFinished(() => cloud.stop())
+    return cloud
+  }
+
+  it('adds no stand-in, warning or resource while nobody takes its place', async () => {
+    const cloud = await start()
+    cloud.environmentOf('Shop/Reader')
+    expect({
+      standIns: cloud.standIns(),
+      warnings: cloud.warnings().filter((warning) => warning.includes('legacy')),
+      resources: [...cloud.resources('AWS::SQS::Queue'), ...cloud.resources('AWS::EventsV2::EventBus')],
+    }).toEqual({ standIns: [], warnings: [], resources: [] })
+  })
+
+  it('lists its stand-ins once its variables have been read', async () => {
+    const cloud = await start()
+    const { CURRENCY: value } = cloud.environmentOf('Shop/Task/web')
+    expect(cloud.standIns()).toEqual([{ name: 'ssm:/shop/currency', value, isSet: false }])
+  })
+
+  it('suggests its stand-ins for a misspelt name', async () => {
+    await expect(start({ 'ssm:/shop/curency': 'EUR' })).rejects.toThrow('The app has: ssm:/shop/currency.')
   })
 })

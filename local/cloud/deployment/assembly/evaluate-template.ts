@@ -1,5 +1,5 @@
 import { LocalCloudError, NotEmulated } from '../../core/errors.js'
-import { isRecord, type JsonRecord, recordsIn } from '../../core/json.js'
+import { asRecord, isRecord, type JsonRecord, recordsIn } from '../../core/json.js'
 import { withLocalApiUrls } from '../../services/api-gateway/api-url.js'
 import type { ProvisionedResource } from '../../services/resource-provider.js'
 import { madeUpName, madeUpValue } from '../stand-ins/made-up-values.js'
@@ -20,6 +20,9 @@ import {
 
 /** In any resource's metadata: a list of the imported tables whose keys the app knows. */
 const IMPORTED_TABLES = 'local:imported-tables'
+
+/** What needs a value. That decides whether the value's stand-ins are listed. */
+type NeededBy = 'running' | 'container' | 'skipped'
 
 /** Works out the values of a template while its resources are deployed one by one. */
 export class TemplateEvaluation {
@@ -43,7 +46,7 @@ export class TemplateEvaluation {
       given,
       { region, accountId, stackName, stackId },
       // A nested stack gets its parameters from its parent, so a missing one is a fault.
-      { ssmParameters, standIn: this.#standIn(true), isNested: nestedPath !== undefined },
+      { ssmParameters, standIn: this.#standIn('running'), isNested: nestedPath !== undefined },
     )
     this.parameters = declaredParameters(template, parameters)
     this.#scope = {
@@ -79,7 +82,7 @@ export class TemplateEvaluation {
       [...referencedIds(table, condition)].every((id) => parameters.has(id) || this.#deployed.has(id)),
     )
     for (const table of ready) this.#undescribedTables.delete(table)
-    return recordsIn(this.#resolve(ready, `The metadata ${IMPORTED_TABLES}`, true))
+    return recordsIn(this.#resolve(ready, `The metadata ${IMPORTED_TABLES}`, 'running'))
   }
 
   /** @param runs if false, the stand-ins that the properties need are not listed, because their values have no effect */
@@ -89,9 +92,15 @@ export class TemplateEvaluation {
     runs: boolean,
   ): JsonRecord {
     const consumer = `${type} '${logicalId}'`
-    const properties = this.#resolve(declared ?? {}, consumer, runs)
+    const properties = this.#resolve(declared ?? {}, consumer, runs ? 'running' : 'skipped')
     if (isRecord(properties)) return properties
     throw new LocalCloudError(`Expected the properties of ${consumer} to be an object.`)
+  }
+
+  /** Lets the user set the stand-ins in the variables of an ECS task definition, for `outbox local --as`. */
+  addContainerStandIns(logicalId: string, { Type: type, Properties: declared }: TemplateResource): void {
+    for (const container of recordsIn(asRecord(declared)['ContainerDefinitions']))
+      this.#resolve(container['Environment'] ?? [], `${type} '${logicalId}'`, 'container')
   }
 
   /** The outputs whose condition holds, in the template's order. */
@@ -102,13 +111,15 @@ export class TemplateEvaluation {
       const consumer = `Output '${key}' of stack ${this.#definition.stackName}`
       const exported = output.Export?.Name
       try {
-        const resolved = this.#resolve(output.Value, consumer, true, false)
+        const resolved = this.#resolve(output.Value, consumer, 'running', false)
         outputs.push({
           key,
           resolved,
           value: typeof resolved === 'string' ? resolved : JSON.stringify(resolved),
           ...(output.Description === undefined ? {} : { description: output.Description }),
-          ...(exported === undefined ? {} : { exportName: String(this.#resolve(exported, consumer, true)) }),
+          ...(exported === undefined
+            ? {}
+            : { exportName: String(this.#resolve(exported, consumer, 'running')) }),
         })
       } catch (error) {
         if (!(error instanceof NotEmulated)) throw error
@@ -119,22 +130,24 @@ export class TemplateEvaluation {
   }
 
   /** @param withReferences false for an output. It would show a secret, so AWS leaves its dynamic references alone. */
-  #resolve(value: unknown, consumer: string, isListed: boolean, withReferences = true): unknown {
-    const standIn = this.#standIn(isListed)
+  #resolve(value: unknown, consumer: string, neededBy: NeededBy, withReferences = true): unknown {
+    const standIn = this.#standIn(neededBy)
     const resolved = withLocalApiUrls(resolveValue(value, scopeFor({ ...this.#scope, standIn }, consumer)))
     return withReferences
       ? resolveDynamicReferences(resolved, this.#deployment.ssmParameters, standIn)
       : resolved
   }
 
-  #standIn(isListed: boolean): StandInFor {
+  #standIn(neededBy: NeededBy): StandInFor {
     const { standIns } = this.#deployment
     return (name, { madeUp, expression } = {}) => {
       const label = name.replace(/^\w+:/, '')
       const service =
         expression === undefined ? undefined : serviceOfArn(this.#definition.template, expression)
       const value = madeUp ?? madeUpValue(label, madeUpName(label), this.#deployment, service)
-      return isListed ? standIns.use(name, value) : (standIns.given(name) ?? value)
+      if (neededBy === 'running') return standIns.use(name, value)
+      if (neededBy === 'container') standIns.addForContainer(name, value)
+      return standIns.given(name) ?? value
     }
   }
 }

@@ -1,5 +1,4 @@
 import { NotEmulated } from '../../core/errors.js'
-import { asRecord, recordsIn } from '../../core/json.js'
 import { isNameOnly, standInResource } from '../stand-ins/stand-in-resource.js'
 import type { TemplateResource } from './cloud-assembly.js'
 import type { CustomResourceToProvision, DeployedStack, PhysicalResource } from './deployed-stack.js'
@@ -48,11 +47,7 @@ export async function runOrSkip(
       request = { ...request, properties: await deployment.imported.prepare(request) }
       return await run({ ...declared, request })
     }
-    // No container runs here, but `outbox local --as` uses its variables. So they are prepared like a function's.
-    if (type === TASK_DEFINITION) {
-      listContainerStandIns(declared, evaluation)
-      request = { ...request, properties: await deployment.imported.prepare(request) }
-    }
+    if (type === TASK_DEFINITION) evaluation.addContainerStandIns(logicalId, declared.declaration)
   } catch (error) {
     if (!(error instanceof NotEmulated)) throw error
     if (runs) reason = error.message
@@ -61,13 +56,6 @@ export async function runOrSkip(
     { ...declared, request },
     standInResource(request, { path: pathOf(declared), reason }, deployment),
   )
-}
-
-/** Lists the stand-ins in the variables of a task's containers, so that the user can set them. */
-function listContainerStandIns({ declaration, request }: Wanted, evaluation: TemplateEvaluation): void {
-  const containers = recordsIn(asRecord(declaration.Properties)['ContainerDefinitions'])
-  const variables = containers.map((container) => container['Environment'] ?? [])
-  evaluation.properties(request.logicalId, { ...declaration, Properties: { variables } }, true)
 }
 
 /** The whole service, or only this type if the service's other types run. */

@@ -96,6 +96,18 @@ export class ImportedResources {
     return local
   }
 
+  /** Points an ARN or a queue's URL at the local cloud, and leaves other text alone. It creates nothing. */
+  localValue(text: string): string {
+    const stream = this.#streams.get(text)
+    if (stream !== undefined) return stream
+    const found = this.#importIn(text)
+    if (found === undefined) return text
+    const { named, local } = found
+    const standIn = this.#created.get(keyOf(named))?.provisioned
+    if (named.kind === 'custom bus') return standIn?.ref ?? local
+    return STREAM_ARN.test(text) ? (standIn?.attributes['StreamArn'] ?? local) : local
+  }
+
   /** If a template declares what has a stand-in, it takes the stand-in over, with its rules, messages or items. */
   takeOver({ type, logicalId, properties }: ResourceToProvision): Created | undefined {
     const created = [...this.#created.values()].find(
@@ -163,13 +175,9 @@ export class ImportedResources {
   }
 
   async #localText(text: string, isTarget: boolean): Promise<string> {
-    const stream = this.#streams.get(text)
-    if (stream !== undefined) return stream
-    const queueName = QUEUE_URL.exec(text)?.[1]
-    const named: Import | undefined =
-      queueName === undefined ? importOf(text) : { kind: 'queue', name: queueName }
-    if (named === undefined) return text
-    const local = queueName === undefined ? localArn(text, this.#options) : this.#options.queueUrl(queueName)
+    const found = this.#importIn(text)
+    if (found === undefined || this.#streams.has(text)) return this.localValue(text)
+    const { named, local } = found
     if (isTarget && named.kind.endsWith('bus') && local !== text) return text
     // The ARNs of a custom bus and of a stream end in an ID, so these two must exist now.
     if (named.kind === 'custom bus')
@@ -177,8 +185,15 @@ export class ImportedResources {
     if (named.kind === 'table' && this.#options.standIns.given(keyOf(named)) !== undefined)
       await this.#table(named.name, {})
     this.#named.set(local, named)
-    const standInStream = this.#created.get(keyOf(named))?.provisioned.attributes['StreamArn']
-    return STREAM_ARN.test(text) ? (standInStream ?? local) : local
+    return this.localValue(text)
+  }
+
+  /** The resource that an ARN or a queue's URL names, and the same text for the local account and Region. */
+  #importIn(text: string): { readonly named: Import; readonly local: string } | undefined {
+    const name = QUEUE_URL.exec(text)?.[1]
+    if (name !== undefined) return { named: { kind: 'queue', name }, local: this.#options.queueUrl(name) }
+    const named = importOf(text)
+    return named && { named, local: localArn(text, this.#options) }
   }
 
   /** Creates a table's stand-in, or adds to it. A table that exists already is left alone. */
