@@ -32,7 +32,7 @@ async function setUp(oldItems: object[], liveItems: object[], keys?: Options['ke
   return { run, readLive, sent, db, tableName }
 }
 
-it('only prints, unless it is told to write, and a second run changes nothing', async () => {
+it('only prints the changes without `write`, and changes nothing in a second run', async () => {
   const { run, readLive, sent } = await setUp(
     [{ ...TEAPOT, price: 20, stock: 9 }],
     [{ ...TEAPOT, price: 0, stock: 4 }],
