@@ -274,3 +274,43 @@ describe('outbox local', () => {
     })
   })
 })
+
+it.each([
+  ['--stand-in ssm:/typo=1', "There is no stand-in 'ssm:/typo'"],
+  ['--as Shop/Typo -- node', "There is no function or ECS container 'Shop/Typo'"],
+])('prints no crash of a running function when it refuses %s', async (flags, refusal) => {
+  const Arn = { 'Fn::GetAtt': ['Slow', 'Arn'] }
+  const Resources = {
+    Slow: {
+      Type: 'AWS::Lambda::Function',
+      Properties: {
+        Runtime: 'nodejs24.x',
+        Handler: 'index.handler',
+        Timeout: 900,
+        Code: { ZipFile: 'exports.handler = () => new Promise((done) => setTimeout(done, 800_000))' },
+      },
+    },
+    // A schedule with a rate invokes its function as soon as it is created.
+    Schedule: {
+      Type: 'AWS::Scheduler::Schedule',
+      Properties: {
+        ScheduleExpression: 'rate(1 minute)',
+        FlexibleTimeWindow: { Mode: 'OFF' },
+        Target: { Arn, RoleArn: 'arn:aws:iam::000000000000:role/schedule' },
+      },
+    },
+    Later: { ...TABLE, DependsOn: 'Schedule' },
+  }
+  const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources } } } })
+  onTestFinished(assembly.remove)
+  const { lines, exitCode } = startCli(
+    'local',
+    '--no-console',
+    '--assembly',
+    assembly.directory,
+    ...flags.split(' '),
+  )
+  expect(await exitCode).toBe(1)
+  expect(lines.join('\n')).toContain(refusal)
+  expect(lines.join('\n')).not.toMatch(/ExitError|discarded/)
+})
