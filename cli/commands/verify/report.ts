@@ -96,7 +96,7 @@ function findingLines(findings: Reported, repair: readonly string[] = []): strin
       types,
     ),
     section(
-      "These get only other services' events. Check them with `doctor` here, and with `verify` on the sender's stack if it has an outbox:",
+      "These were not checked, because they have no rule or subscriber for this outbox's sources on its bus. Check them with `doctor` here. If they take another outbox's events, run `verify` on its stack:",
       foreignConsumers,
     ),
   ]

@@ -15,7 +15,7 @@ export interface Verification {
   /** The stacks that were searched for consumers. */
   readonly stacks: readonly string[]
   readonly consumers: readonly ConsumerResult[]
-  /** The stack's consumers that get only other services' events, if it has any. They don't affect `complete`. */
+  /** The stack's consumers that don't take this outbox's sources from its bus, if any. They don't affect `complete`. */
   readonly foreignConsumers?: readonly string[]
   /** The events for whose type no consumer has a handler of its own. Empty unless all consumers were checked. */
   readonly unwanted: readonly UnwantedType[]

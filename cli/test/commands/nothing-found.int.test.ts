@@ -124,7 +124,7 @@ it.each([
 
 it.each([
   ['verify --consumer Shiping --stack Shop', /no consumer Shiping/],
-  ['verify --consumer Repair --stack Stock', /no consumer Repair/],
+  ['verify --consumer Repair --stack Stock', /no consumer Repair for this outbox's sources on its bus/],
   ['replay --since 1h --to Shipping --yes --stack Stock', /Shipping/],
   ['redrive --all --consumer Shiping --yes --stack Shop', /no consumer Shiping/],
   [`show ${UNKNOWN_ID} --stack Stock`, RegExp(UNKNOWN_ID)],
@@ -162,6 +162,12 @@ it("verify says that it has not checked a plain rule, if one takes the outbox's 
     /^Checked 1 event, .*, but not for the targets of 1 plain rule\.$/m,
   )
   expect((await outbox('verify --stack Stock')).text).toMatch(/for the consumers in Stock\.$/m)
+})
+
+it('verify says why it has not checked the other consumers of the stack, without guessing what they get', async () => {
+  expect((await outbox('verify --stack Stock')).text).toMatch(
+    /^These were not checked, because they have no rule or subscriber for this outbox's sources on its bus.*\n +Repair\n +Tracking$/m,
+  )
 })
 
 it('a run that finds everything handled is a plain success', async () => {
