@@ -124,7 +124,10 @@ it.each([
 
 it.each([
   ['verify --consumer Shiping --stack Shop', /no consumer Shiping/],
-  ['verify --consumer Repair --stack Stock', /no consumer Repair for this outbox's sources on its bus/],
+  [
+    'verify --consumer Repair --stack Stock',
+    /no consumer Repair for this outbox's sources on its bus.*another bus, use --consumer-stack/,
+  ],
   ['replay --since 1h --to Shipping --yes --stack Stock', /Shipping/],
   ['redrive --all --consumer Shiping --yes --stack Shop', /no consumer Shiping/],
   [`show ${UNKNOWN_ID} --stack Stock`, RegExp(UNKNOWN_ID)],

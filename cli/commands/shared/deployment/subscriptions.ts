@@ -289,7 +289,7 @@ function assertOne(name: string, count: number, names: readonly string[]): void 
     throw new CliError(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
   if (count === 0)
     throw new CliError(
-      `Found no consumer ${shellWord(name)} for this outbox's sources on its bus. Found: ${names.join(', ') || 'none'}. If it is in another stack, use --consumer-stack <name>`,
+      `Found no consumer ${shellWord(name)} for this outbox's sources on its bus. Found: ${names.join(', ') || 'none'}. If it is in another stack, or listens to another bus, use --consumer-stack <name>`,
     )
 }
 
