@@ -123,7 +123,7 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     for (const name of ['Ledger', 'Stock']) await must('resume', '--consumer', name)
     await deliverForeign('letter')
     expect(await runVerifier(cloud)).toMatchObject({ missing: 3, completed: true, unchecked: [] })
-    expect(cloud.logLines(VERIFIER).join('\n')).toMatch(/other services' events.*\n.* Tracking/)
+    expect(cloud.logLines(VERIFIER).join('\n')).toMatch(/These were not checked.*\n.* Tracking/)
 
     await repair()
     expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
