@@ -117,4 +117,15 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
   '0.9.0': [],
   '0.10.0': ['docs/recipes/fan-out.md'],
   '0.11.0': [],
+  '0.12.0': [
+    'docs/custom-event-bus.md#security',
+    'docs/from-an-older-backup.md#if-you-have-already-switched-tables',
+    'docs/keys-and-networks.md',
+    'docs/keys-and-networks.md#a-bus-of-another-account',
+    'docs/keys-and-networks.md#a-key-from-an-aspect',
+    'docs/keys-and-networks.md#in-a-vpc',
+    'docs/keys-and-networks.md#keys',
+    'docs/operations.md#restore-a-deleted-table',
+    'docs/rare-repairs.md#an-event-with-a-copy-of-your-metadata',
+  ],
 }
