@@ -130,7 +130,7 @@ describe('cloud.environmentOf', () => {
   })
 })
 
-describe('a container whose variables name what only AWS has', () => {
+describe('a container whose variables refer to an SSM parameter and imported resources', () => {
   async function start(standIns = {}) {
     const Resources = workloadResources({
       CURRENCY: '{{resolve:ssm:/shop/currency}}',
@@ -145,7 +145,7 @@ describe('a container whose variables name what only AWS has', () => {
     return cloud
   }
 
-  it('adds no stand-in, warning or resource while nobody takes its place', async () => {
+  it('adds no stand-in, warning or resource if `environmentOf` is not called for it', async () => {
     const cloud = await start()
     cloud.environmentOf('Shop/Reader')
     expect({

@@ -299,6 +299,7 @@ it.each([
         Target: { Arn, RoleArn: 'arn:aws:iam::000000000000:role/schedule' },
       },
     },
+    // Creating this table gives the invocation time to start. The refusal then kills it, so nothing waits for its timer.
     Later: { ...TABLE, DependsOn: 'Schedule' },
   }
   const assembly = await writeAssembly({ stacks: { Shop: { template: { Resources } } } })
