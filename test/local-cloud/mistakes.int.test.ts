@@ -157,9 +157,12 @@ const publish = (hosts) => outbox.transact(
   (tx) => tx.publish(...hosts.map((aggregateId) => anythingGoes.create({ aggregateId, data: null }))),
   { idempotency: { key: 'user:undefined', input: null } },
 )
-export const handler = CONSUMER
+const run = CONSUMER
   ? createConsumer(defineConsumer(CONSUMER, { events: [anythingGoes], effects: EFFECTS }), { AnythingGoes: handle })
-  : publish`
+  : publish
+export const handler = (event, context) => (event === 'wait' ? pause(500) : run(event, context))`
+
+const MAX_CONCURRENCY = 2
 
 function synthesise(): string {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
@@ -179,7 +182,7 @@ function synthesise(): string {
     outbox.addConsumer(defineConsumer(name, { events: [anythingGoes], effects }), {
       handler,
       inbox: { table },
-      maxConcurrency: 2,
+      maxConcurrency: MAX_CONCURRENCY,
       retry: { giveUpAfter: Duration.minutes(2) },
     })
   }
@@ -212,6 +215,10 @@ beforeAll(async () => {
   await cloud.kill('Shop/Writer')
   await cloud.invoke('Shop/Writer', hosts)
   await cloud.clock.skip('10m')
+  // What a handler leaves running is frozen until its execution environment is invoked again. So invoke each of them.
+  for (const name of ['Shop/OutsideFunction', 'Shop/SlowFunction'])
+    await Promise.all(Array.from({ length: MAX_CONCURRENCY }, () => cloud.invoke(name, 'wait')))
+  await cloud.quiet()
 }, 300_000)
 afterAll(() => cloud?.stop())
 
