@@ -10,6 +10,13 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/event/published-data.unit.test.ts',
   },
   {
+    without: "keeping an earlier run's guard for a put from a cache",
+    file: 'lib/outbox/commit.ts',
+    text: ', ...cachedReads]',
+    instead: ']',
+    killedBy: 'test/outbox/cached-reads.int.test.ts',
+  },
+  {
     without: "watching the SDK's own retries of a commit",
     file: 'lib/outbox/commit-attempts.ts',
     text: 'this.#watched(() => next(request))',

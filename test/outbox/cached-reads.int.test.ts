@@ -1,0 +1,296 @@
+// `race` is another request, which writes once between the first run's reads and its commit.
+
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
+import DataLoader from 'dataloader'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
+import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
+import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { anythingGoes } from '../support/events.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
+import { newEvent, setUpReads } from './set-up-reads.js'
+
+const engine = useDynamoDbEngine()
+capturedOutput()
+const warnings = emittedWarnings()
+afterEach(() => void vi.useRealTimers().unstubAllEnvs())
+
+const WARNED = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_READ: .*DataLoader/)]
+const STALE_CACHE = { code: 'CONFLICT', message: expect.stringMatching(/nothing was written.*DataLoader/) }
+
+const keyOf = (pk: string) => ({ pk, sk: '-' })
+type Item = { n: number }
+
+/** The items `a` and `b` start with 10, and `mode` with 0. */
+async function setUp() {
+  const table = setUpReads(await engine.table())
+  const unit = new OutboxUnitOfWork(table.outbox)
+  const set = (items: Record<string, number | null>) =>
+    Promise.all(
+      Object.entries(items).map(([id, n]) =>
+        n === null
+          ? table.client.send(new DeleteCommand({ TableName: table.tableName, Key: keyOf(id) }))
+          : table.seed({ ...keyOf(id), n }),
+      ),
+    )
+  await set({ a: 10, b: 10, mode: 0 })
+  const get = (id: string) => unit.current().get<Item>({ Key: keyOf(id) }) as Promise<Item>
+  const newLoader = () => new DataLoader((ids: readonly string[]) => Promise.all(ids.map(get)))
+  const loader = newLoader()
+  const shop = {
+    ...table,
+    unit,
+    runs: 0,
+    set,
+    get,
+    newLoader,
+    load: (id: string) => loader.load(id),
+    race: async (items: Record<string, number | null>) => shop.runs === 1 && (await set(items)),
+    put: (id: string, n: number, more = {}) => unit.current().put({ Item: { ...keyOf(id), n }, ...more }),
+    update: (id: string, UpdateExpression: string, value: number, more = {}) =>
+      unit
+        .current()
+        .update({ Key: keyOf(id), UpdateExpression, ExpressionAttributeValues: { ':v': value }, ...more }),
+    n: async (id: string) => (await table.stored(keyOf(id)))?.['n'],
+    run: (work: () => Promise<unknown>, options = {}) =>
+      unit.run(
+        async () => {
+          shop.runs += 1
+          await work()
+        },
+        { attempts: 5, ...options },
+      ),
+  }
+  return shop
+}
+type Shop = Awaited<ReturnType<typeof setUp>>
+
+describe('a rerun that puts an item from a cache', () => {
+  it.each([
+    ['without a condition', {}, {}],
+    ['with an idempotency key', {}, { idempotency: { key: 'request', input: 1 } }],
+    ['with a condition that holds', { ConditionExpression: 'attribute_exists(pk)' }, {}],
+    ['with a condition that fails', { ConditionExpression: 'attribute_not_exists(pk)' }, {}],
+  ])('%s gets a conflict that names the cache, and no further run', async (_, condition, options) => {
+    const shop = await setUp()
+    const selling = shop.run(async () => {
+      const { n } = await shop.load('a')
+      await shop.race({ a: 5 })
+      shop.put('a', n - 1, condition)
+    }, options)
+    await expect(selling).rejects.toMatchObject(STALE_CACHE)
+    expect([shop.runs, await shop.n('a'), warnings()]).toEqual([2, 5, WARNED])
+  })
+
+  it('does not overwrite an item that the cache knows as absent', async () => {
+    const shop = await setUp()
+    const booking = shop.run(async () => {
+      const seat = await shop.load('seat')
+      await shop.race({ seat: 1 })
+      if (seat === undefined) shop.put('seat', 2)
+    })
+    await expect(booking).rejects.toMatchObject(STALE_CACHE)
+    expect(await shop.n('seat')).toBe(1)
+  })
+
+  it('is guarded by the earliest read, even if a run in between has read the item again', async () => {
+    const shop = await setUp()
+    const selling = shop.run(async () => {
+      const { n } = await shop.load('a')
+      await shop.race({ a: 5 })
+      if (shop.runs === 2) {
+        await Promise.all([shop.get('a'), shop.get('b')])
+        await shop.set({ b: 1 })
+      }
+      shop.put('a', n - 1)
+    })
+    await expect(selling).rejects.toMatchObject(STALE_CACHE)
+    expect([shop.runs, await shop.n('a')]).toEqual([3, 5])
+  })
+
+  it('does not run again if an item that it has really read is stale too', async () => {
+    const shop = await setUp()
+    const selling = shop.run(async () => {
+      const { n } = await shop.load('a')
+      shop.put('b', (await shop.get('b')).n)
+      await shop.set({ a: 5, b: shop.runs })
+      shop.put('a', n - 1)
+    })
+    await expect(selling).rejects.toMatchObject({ ...STALE_CACHE, details: { action: 1 } })
+    expect(shop.runs).toBe(2)
+  })
+
+  it('commits if the item is unchanged, but warns', async () => {
+    const shop = await setUp()
+    await shop.run(async () => {
+      const [{ n }] = await Promise.all([shop.load('a'), shop.get('b')])
+      await shop.race({ b: 9 })
+      shop.put('a', n - 1)
+    })
+    expect([shop.runs, await shop.n('a'), warnings()]).toEqual([2, 9, WARNED])
+  })
+})
+
+describe('a correct program still commits its rerun, without a warning', () => {
+  const sellWith = (load: (shop: Shop) => Promise<Item>) => async (shop: Shop) => {
+    const { n } = await load(shop)
+    await shop.race({ a: 5 })
+    shop.put('a', n - 1)
+  }
+  const updateWith =
+    (expression: string, value: number, more = {}) =>
+    async (shop: Shop) => {
+      await shop.load('a')
+      await shop.race({ a: 5 })
+      shop.update('a', expression, value, more)
+    }
+
+  it.each<[string, (shop: Shop) => Promise<void>, Record<string, number | undefined>]>([
+    ['it has no cache', sellWith((shop) => shop.get('a')), { a: 4 }],
+    ['it creates its cache inside the run', sellWith((shop) => shop.newLoader().load('a')), { a: 4 }],
+    ['it adds to a cached item', updateWith('ADD n :v', -1), { a: 4 }],
+    ['it subtracts from a cached item', updateWith('SET n = n - :v', 1), { a: 4 }],
+    [
+      'it subtracts under its own condition',
+      updateWith('SET n = n - :v', 1, { ConditionExpression: 'n >= :v' }),
+      { a: 4 },
+    ],
+    ['it sets another attribute of a cached item', updateWith('SET seenAt = :v', 1), { a: 5 }],
+    [
+      'it picks another seat',
+      async (shop) => {
+        await shop.get(`seat${shop.runs}`)
+        await shop.race({ seat1: 1 })
+        shop.put(`seat${shop.runs}`, 2)
+      },
+      { seat1: 1, seat2: 2 },
+    ],
+    [
+      'its own query no longer finds a coupon',
+      async (shop) => {
+        const coupon = (await shop.n('a')) && (await shop.get('a'))
+        await shop.race({ a: null })
+        shop.put('order', coupon ? 90 : 100)
+      },
+      { order: 100 },
+    ],
+    [
+      'its own query finds that the seat is taken now',
+      async (shop) => {
+        if (await shop.n('seat')) return shop.put('waiting', 1)
+        await shop.get('seat')
+        await shop.race({ seat: 1 })
+        shop.put('seat', 2)
+      },
+      { seat: 1, waiting: 1 },
+    ],
+    [
+      'another branch deletes the changed item',
+      async (shop) => {
+        if ((await shop.get('mode')).n) return shop.unit.current().delete({ Key: keyOf('a') })
+        const { n } = await shop.get('a')
+        await shop.race({ mode: 1, a: 5 })
+        shop.put('a', n + 1)
+      },
+      { a: undefined },
+    ],
+  ])('if %s', async (_, work, expected) => {
+    const shop = await setUp()
+    await shop.run(() => work(shop))
+    for (const [id, n] of Object.entries(expected)) expect(await shop.n(id)).toBe(n)
+    expect([shop.runs, warnings()]).toEqual([2, []])
+  })
+})
+
+it('a rerun whose other branch replaces an unchanged item without reading it commits, with the warning', async () => {
+  const shop = await setUp()
+  await shop.run(async () => {
+    if ((await shop.get('mode')).n) return shop.put('a', 0)
+    const { n } = await shop.get('a')
+    await shop.race({ mode: 1 })
+    shop.put('a', n + 1)
+  })
+  expect([await shop.n('a'), warnings()]).toEqual([0, WARNED])
+})
+
+it('20 buyers with a DataLoader for each request sell no more than the stock of 10 loses', async () => {
+  const { unit, newLoader, put, n } = await setUp()
+  const results = await Promise.allSettled(
+    Array.from({ length: 20 }, () => {
+      const loader = newLoader()
+      return unit.run(
+        async () => {
+          const stock = await loader.load('a')
+          if (stock.n === 0) throw new Error('Sold out')
+          put('a', stock.n - 1)
+        },
+        { attempts: 20 },
+      )
+    }),
+  )
+  const sold = results.filter(({ status }) => status === 'fulfilled').length
+  expect(sold).toBeGreaterThan(0)
+  expect(sold + (await n('a'))).toBe(10)
+  expect(warnings()).toEqual(WARNED)
+})
+
+describe('a consumer whose cache outlives a run of its handler', () => {
+  it.each([
+    ['its own transactions', false],
+    ['an outbox', true],
+  ])('loses no update with %s, because the delivery fails and is retried', async (_, hasOutbox) => {
+    const { deliver, outbox, n } = await setUp()
+    const events = Array.from({ length: 4 }, () => newEvent())
+    const failures: number[] = []
+    // The locks are leases, which a busy machine could outlast.
+    vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
+    while (failures.at(-1) !== 0 && failures.length < 10) {
+      const cache = new Map<string, Promise<Item | undefined>>()
+      const runs: string[] = []
+      const errors = await deliver(
+        async ({ eventId }, tx) => {
+          runs.push(eventId)
+          if (!cache.has(eventId)) cache.set(eventId, tx.get<Item>({ Key: keyOf('a') }))
+          const stock = await cache.get(eventId)
+          tx.put({ Item: { ...stock, n: Number(stock?.n) - 1 } })
+        },
+        events,
+        hasOutbox ? { outbox } : {},
+      )
+      expect(errors).toMatchObject(errors.map(() => STALE_CACHE))
+      for (const { eventId } of events) expect(runs.filter((id) => id === eventId).length).toBeLessThan(3)
+      failures.push(errors.length)
+    }
+    expect(failures[0]).toBeGreaterThan(0)
+    expect([await n('a'), warnings()]).toEqual([6, WARNED])
+  })
+})
+
+describe('the recorders', () => {
+  const outside = AsyncLocalStorage.snapshot()
+  const stockTaker = defineConsumer('Stock', { events: [anythingGoes], effects: 'transaction' })
+  type Work = (tx: Transaction) => Promise<void>
+  type Items = ReturnType<typeof recordOutbox>['items']
+
+  it.each<[string, (work: Work, items: Items) => Promise<unknown>]>([
+    ['recordOutbox', (work, items) => recordOutbox({ items }).outbox.transact(work, { attempts: 5 })],
+    [
+      'recordConsumer',
+      (work, items) =>
+        recordConsumer(stockTaker, { AnythingGoes: (_, tx) => work(tx) }, { items }).deliver(newEvent()),
+    ],
+  ])('%s refuses a put from a stale cache too', async (_, start) => {
+    const other = recordOutbox({ items: [{ ...keyOf('a'), n: 10 }] })
+    let cached: Item | undefined
+    const selling = start(async (tx) => {
+      if (cached === undefined) {
+        cached = await tx.get<Item>({ Key: keyOf('a') })
+        await outside(() => other.outbox.transact((its) => its.put({ Item: { ...keyOf('a'), n: 5 } })))
+      }
+      tx.put({ Item: { ...cached, n: Number(cached?.n) - 1 } })
+    }, other.items)
+    await expect(selling).rejects.toMatchObject(STALE_CACHE)
+    expect([other.items.get({ Key: keyOf('a') }), warnings()]).toMatchObject([{ n: 5 }, WARNED])
+  })
+})
