@@ -316,9 +316,13 @@ function boolean(environment: Environment, variable: Variable): boolean {
 
 function invalid(variable: Variable, rule: string, value: string | undefined): OutboxError {
   const got = value === undefined ? 'nothing' : `'${value}'`
+  const hidden =
+    value === undefined
+      ? ' Under `outbox local --as`, a tool such as Turborepo may hide it: see docs/local-cloud/own-server.md#its-variables'
+      : ''
   return new OutboxError(
     'INVALID_CONFIGURATION',
-    `Expected the environment variable ${variable} to ${rule}, got ${got}. TransactionalOutbox sets it: for a function that writes events, call outbox.grantWrite(fn).`,
+    `Expected the environment variable ${variable} to ${rule}, got ${got}. TransactionalOutbox sets it: for a function that writes events, call outbox.grantWrite(fn).${hidden}`,
     { path: variable },
   )
 }

@@ -171,9 +171,11 @@ describe('parseWriterEnvironment', () => {
     const error = thrownBy(() => parseWriterEnvironment({ ...writer, [variable]: value }))
     expect(error.code).toBe('INVALID_CONFIGURATION')
     expect(error.details).toEqual({ path: variable })
-    expect(error.message).toBe(
+    const [message, hidden] = error.message.split(' Under `outbox local --as`, ')
+    expect(message).toBe(
       `Expected the environment variable ${variable} to ${rule}. TransactionalOutbox sets it: for a function that writes events, call outbox.grantWrite(fn).`,
     )
+    expect(hidden).toEqual(value === undefined ? expect.stringContaining('Turborepo may hide it') : undefined)
   })
 })
 
