@@ -11,12 +11,17 @@ export interface RunMessages {
     /** The writes and checks so far, without those of an inbox. */
     readonly userActions: () => readonly UserAction[]
     readonly hasRead: () => boolean
+    // A function that was bundled with 0.12.0 lacks the next two.
+    /** Like `userActions`, but without the checks. */
+    readonly userWrites?: () => readonly UserAction[]
+    readonly hasEvents?: () => boolean
   }
 }
 
 interface UserAction {
   readonly TableName: string | undefined
   readonly Item?: Readonly<Record<string, unknown>> | undefined
+  readonly Key?: Readonly<Record<string, unknown>> | undefined
   readonly ConditionExpression?: string | undefined
 }
 

@@ -47,7 +47,7 @@ const FILES_WITH_WARNINGS: readonly string[] = [
 ]
 
 /** A member of a type of warning codes, and the comment above it. */
-const WARNING = /(?:\/\/ (.+)\n +)?\| '(OUTBOX_\w+)'/g
+const WARNING = /(?:\/\/ (.+)\n +)?\| '((?:OUTBOX|HINT)_\w+)'/g
 
 /** @throws Error if a warning's code has no comment */
 export function warningsPage(): string {

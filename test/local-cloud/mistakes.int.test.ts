@@ -88,7 +88,9 @@ const INSIDE: Case[] = [
   ...['GET', 'PUT'].map(
     (method): Case => [`sends a ${method}`, `await post('doc', { method: '${method}' })`],
   ),
-  ...['graphql', 'orders/_search'].map((path): Case => [`posts to ${path}`, `await post('${path}')`]),
+  ...['graphql', 'orders/_search', 'v1/embeddings', 'flags/'].map(
+    (path): Case => [`posts to ${path}`, `await post('${path}')`],
+  ),
   ['reads with tx.get', 'await tx.get({ TableName, Key }); tx.put({ TableName, Item: Key })'],
   [
     'guards its own read',

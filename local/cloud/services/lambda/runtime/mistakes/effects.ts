@@ -14,7 +14,8 @@ export interface Effect {
 
 const READING_METHODS: readonly string[] = ['GET', 'HEAD', 'OPTIONS']
 /** The ends of paths that take a POST for a read, a token or telemetry. */
-const PATH_WITHOUT_EFFECT = /[/_](graphql(\.json)?|token|search|query|envelope|logs|traces|metrics)\/?$/i
+const PATH_WITHOUT_EFFECT =
+  /[/_](graphql(\.json)?|token|search|query|embeddings|flags|envelope|logs|traces|metrics)\/?$/i
 const KEY_HEADER = /idempoten|^(paypal|repeatability)-request-id$/
 
 // These leave out S3 and `BatchWriteItem`, which are safe to repeat, and `TransactWriteItems`, which has its own warning.
@@ -45,7 +46,7 @@ function nameEffect(call: HttpCall): string | undefined {
   const [, awsService] = /\/([\w-]+)\/aws4_request/.exec(call.headers.get('authorization') ?? '') ?? []
   if (awsService === undefined) return `a ${call.method} to ${call.host}`
   const operation = awsOperationOf(call)
-  if (TABLE_WRITES.includes(operation)) return nameTableCall(operation, parseTableInput(call))
+  if (TABLE_WRITES.includes(operation)) return nameTableCall(operation, parseTableInput(call).TableName)
   if (SENDING_OPERATIONS.includes(operation)) return `\`${operation}\` to AWS`
   return SENDING_SERVICES.includes(awsService) ? `a call to ${awsService.toUpperCase()}` : undefined
 }
@@ -77,6 +78,11 @@ export function parseTableInput({ body }: HttpCall): TableInput {
   }
 }
 
-export function nameTableCall(operation: string, { TableName }: TableInput): string {
-  return `\`${operation}\` to ${TableName === undefined ? 'DynamoDB' : `table ${TableName}`}`
+/** Whether a transaction's item or key, in the DocumentClient's format, has a call's key. */
+export function hasKey(item: Readonly<Record<string, unknown>>, key: TableInput['Key'] = {}): boolean {
+  return Object.entries(key).every(([name, { S, N }]) => String(item[name]) === (S ?? N))
+}
+
+export function nameTableCall(operation: string, table: string | undefined): string {
+  return `\`${operation}\` to ${table === undefined ? 'DynamoDB' : `table ${table}`}`
 }

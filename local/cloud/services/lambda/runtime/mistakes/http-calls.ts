@@ -1,7 +1,8 @@
-// Reports a function's HTTP calls, whether it makes them with `fetch` or with `node:http`.
+// Reports a process's HTTP calls, whether it makes them with `fetch` or with `node:http`, and a server's responses.
 
 import { subscribe } from 'node:diagnostics_channel'
-import { ClientRequest } from 'node:http'
+import { ClientRequest, ServerResponse } from 'node:http'
+import { Socket } from 'node:net'
 
 export interface HttpCall {
   readonly method: string
@@ -58,6 +59,17 @@ export function watchHttpCalls(onCall: (call: HttpCall) => OnEnd | undefined): v
       open.get(request)?.(response?.statusCode)
       open.delete(request)
     })
+}
+
+/** `onResponse` runs in the context of the code that responds. Node's channel reports a response only once it has left. */
+export function watchResponses(onResponse: () => void): void {
+  ServerResponse.prototype.end = new Proxy(ServerResponse.prototype.end, {
+    apply(end, response: ServerResponse, args: unknown[]) {
+      // A request that is injected inside the process has no real socket, and its response reaches no client.
+      if (!response.writableEnded && response.req?.socket instanceof Socket) onResponse()
+      return Reflect.apply(end, response, args)
+    },
+  })
 }
 
 function fromUndici({ method, origin, path, headers }: UndiciRequest): HttpCall {

@@ -5,15 +5,20 @@ import {
   awsOperationOf,
   type Effect,
   findEffect,
+  hasKey,
   isFailure,
   nameTableCall,
   parseTableInput,
   type TableInput,
 } from './effects.js'
-import { type OnEnd, watchHttpCalls } from './http-calls.js'
+import { type OnEnd, watchHttpCalls, watchResponses } from './http-calls.js'
 import { followRuns, type Run } from './outbox-runs.js'
+import { findReadBack } from './read-backs.js'
 
-/** Users pass these to `--disable-warning`, so they must not change. The reference shows each one's comment. */
+/**
+ * Users pass these to `--disable-warning`, so they must not change. The reference shows each one's comment. Users' tests
+ * fail for a code that begins with `OUTBOX_`, so a check that often matches correct code begins with `HINT_`.
+ */
 type MistakeCode =
   // In the local cloud, a transaction made a call that has an effect and no idempotency key.
   | 'OUTBOX_CALL_IN_TRANSACTION'
@@ -25,6 +30,10 @@ type MistakeCode =
   | 'OUTBOX_LATE_CALL'
   // In the local cloud, a transaction read an item with its own client, and put it without a condition.
   | 'OUTBOX_UNGUARDED_READ'
+  // In the local cloud, a transaction wrote an item, and then read it with its own client.
+  | 'HINT_READ_AFTER_WRITE'
+  // With `--check-calls`, a server responded from inside a transaction that has writes or events.
+  | 'OUTBOX_EARLY_RESPONSE'
 
 /** Each continues a sentence such as "Function Mailer sent a POST to api.mail.test". */
 const ADVICE: Readonly<Record<MistakeCode, string>> = {
@@ -43,6 +52,12 @@ const ADVICE: Readonly<Record<MistakeCode, string>> = {
   OUTBOX_UNGUARDED_READ:
     'with its own client, and put the item back without a condition. That overwrites any change in between. Read the ' +
     'item with `tx.get`',
+  HINT_READ_AFTER_WRITE:
+    'for an item that its open transaction has written. Nothing is saved before the commit, so it got the old state. ' +
+    'Use the object that you wrote. If you want the old state, read it before the write',
+  OUTBOX_EARLY_RESPONSE:
+    'from inside a transaction, without waiting for the commit, which can still fail. Respond after `transact` or the ' +
+    'outermost `run` has returned. With Express, call `run` in the route, and not in a middleware',
 }
 
 interface StartedEffect extends Effect {
@@ -54,15 +69,35 @@ type HandlerRun = Run<'handler', StartedEffect>
 type TransactionRun = Run<'transaction', TableInput>
 type Report = (code: MistakeCode, call: string) => void
 
-/** Call this before the function's code loads. @param warn gets a text that follows the function's name */
-export function warnOfMistakes(warn: (text: string, code: string) => void): void {
+/**
+ * Call this before the user's code loads.
+ *
+ * @param host only a server's responses are checked. A function's response leaves when its handler returns, so the
+ * handler may rightly put a whole web framework into one transaction.
+ * @param warn gets a text that follows the name of the function or the server
+ */
+export function warnOfMistakes(
+  host: 'function' | 'server',
+  warn: (text: string, code: string) => void,
+): void {
   const disabled: readonly string[] =
     process.env['NODE_OPTIONS']?.match(/(?<=--disable-warning[= ]"?)\w+/g) ?? []
   const report: Report = (code, call) => {
     if (!disabled.includes(code) && !disabled.includes('OutboxWarning'))
       warn(`sent ${call} ${ADVICE[code]}`, code)
   }
-  const currentTransaction = followRuns('transaction', (run: TransactionRun) => checkReads(run, report))
+  const responded = new WeakSet<TransactionRun>()
+  const currentTransaction = followRuns('transaction', (run: TransactionRun) => {
+    checkReads(run, report)
+    if (responded.has(run)) checkResponse(run, report)
+  })
+  if (host === 'server')
+    watchResponses(() => {
+      const transaction = currentTransaction()
+      if (transaction?.state === 'running') responded.add(transaction)
+      // Express's `next` returns before an `async` route has responded.
+      if (transaction?.state === 'returned') checkResponse(transaction, report)
+    })
   const currentHandler = followRuns('handler', (run: HandlerRun) => checkResults(run, report))
   watchHttpCalls((call) => {
     const transaction = currentTransaction()
@@ -72,6 +107,8 @@ export function warnOfMistakes(warn: (text: string, code: string) => void): void
     if (transaction?.state === 'running') {
       if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
       if (awsOperationOf(call) === 'GetItem') transaction.calls.push(parseTableInput(call))
+      const readBack = findReadBack(call, transaction.message.userWrites?.() ?? [])
+      if (readBack !== undefined) report('HINT_READ_AFTER_WRITE', readBack)
     }
     if (handler?.state === 'running' && call.method === 'GET') return noteLookUp(handler, call.host)
     return handler && effect && noteEffect(handler, effect, report)
@@ -119,12 +156,13 @@ function checkReads({ message, calls: reads }: TransactionRun, report: Report): 
   if (mayBeGuarded) return
   for (const read of reads) {
     const isPut = actions.some(
-      ({ TableName, Item }) => TableName === read.TableName && Item && hasKey(Item, read),
+      ({ TableName, Item }) => TableName === read.TableName && Item && hasKey(Item, read.Key),
     )
-    if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall('GetItem', read))
+    if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall('GetItem', read.TableName))
   }
 }
 
-function hasKey(item: Readonly<Record<string, unknown>>, { Key = {} }: TableInput): boolean {
-  return Object.entries(Key).every(([name, { S, N }]) => String(item[name]) === (S ?? N))
+/** A transaction from which a server has responded may only read. */
+function checkResponse({ message }: TransactionRun, report: Report): void {
+  if (message.userWrites?.().length || message.hasEvents?.()) report('OUTBOX_EARLY_RESPONSE', 'its response')
 }

@@ -6,13 +6,19 @@ import { type Channel, channel, subscribe } from 'node:diagnostics_channel'
 /** The outbox's messages. The local cloud does not import the outbox, so a test compares the two types. */
 export interface RunMessages {
   readonly handler: { readonly signal: AbortSignal; readonly isLastTry: boolean }
-  readonly transaction: { readonly userActions: () => readonly UserAction[]; readonly hasRead: () => boolean }
+  readonly transaction: {
+    readonly userActions: () => readonly UserAction[]
+    readonly hasRead: () => boolean
+    readonly userWrites?: () => readonly UserAction[]
+    readonly hasEvents?: () => boolean
+  }
 }
 
 /** A write or a check of a transaction. Only a put has an `Item`. */
-interface UserAction {
+export interface UserAction {
   readonly TableName: string | undefined
   readonly Item?: Readonly<Record<string, unknown>> | undefined
+  readonly Key?: Readonly<Record<string, unknown>> | undefined
   readonly ConditionExpression?: string | undefined
 }
 

@@ -1,0 +1,53 @@
+// Finds a read that asks for an item which the open transaction has written. If in doubt, it finds none.
+
+import { awsOperationOf, hasKey, nameTableCall, parseTableInput, type TableInput } from './effects.js'
+import type { HttpCall } from './http-calls.js'
+import type { UserAction } from './outbox-runs.js'
+
+type Values = NonNullable<TableInput['Key']>
+type Attributes = Readonly<Record<string, unknown>>
+
+interface ReadInput extends TableInput {
+  readonly Keys?: readonly Values[]
+  readonly RequestItems?: Readonly<Record<string, ReadInput>>
+  readonly KeyConditionExpression?: string
+  readonly ExpressionAttributeNames?: Readonly<Record<string, string>>
+  readonly ExpressionAttributeValues?: Values
+}
+
+const READS: readonly string[] = ['GetItem', 'BatchGetItem', 'Query']
+/** With any of these members, a read may leave out the item, or what the write changes. */
+const NARROWING: readonly string[] = [
+  'IndexName',
+  'FilterExpression',
+  'ProjectionExpression',
+  'AttributesToGet',
+  'Limit',
+  'ExclusiveStartKey',
+]
+/** A term of a key condition, without spaces and brackets. A range does not match. */
+const TERM = /^(?:(#?\w+)=|begins_with(#?\w+),)(:\w+)$/
+
+/** Returns the call's name, if it reads an item of these writes. */
+export function findReadBack(call: HttpCall, writes: readonly UserAction[]): string | undefined {
+  const operation = awsOperationOf(call)
+  if (writes.length === 0 || !READS.includes(operation)) return undefined
+  const input: ReadInput = parseTableInput(call)
+  const written = writes.find(({ TableName = '', Item, Key }) => {
+    const read = input.TableName === TableName ? input : input.RequestItems?.[TableName]
+    return read && !NARROWING.some((name) => name in read) && covers(read, Item ?? Key ?? {})
+  })
+  return written && nameTableCall(operation, written.TableName)
+}
+
+function covers(read: ReadInput, item: Attributes): boolean {
+  const terms = read.KeyConditionExpression?.split(/(?<![#:])\bAND\b/i)
+  if (terms === undefined) return (read.Keys ?? [read.Key]).some((Key) => Key && hasKey(item, Key))
+  return terms.every((term) => {
+    const [, equal, prefixed, placeholder = ''] = TERM.exec(term.replace(/[\s()]/g, '')) ?? []
+    const name = equal ?? prefixed ?? ''
+    const actual = String(item[read.ExpressionAttributeNames?.[name] ?? name])
+    const { S, N } = read.ExpressionAttributeValues?.[placeholder] ?? {}
+    return equal ? actual === (S ?? N) : S !== undefined && actual.startsWith(S)
+  })
+}
