@@ -124,7 +124,7 @@ export async function commitSources(trial: Trial): Promise<string> {
 
 const FIND_BUILT_FILES = `
   const own = require('module').createRequire(require.resolve('serverless-outbox/package.json'))
-  for (const file of ['#handlers/relay/index.mjs', '#console/page.js', './dist/lib/index.d.ts']) own.resolve(file)`
+  for (const file of ['#handlers/relay/index.mjs', '#console/page.js', '#checks/server-checks.cjs', './dist/lib/index.d.ts']) own.resolve(file)`
 
 /** Installs from a git URL, then uses the library and the command. */
 export function installFromGit(name: keyof typeof MANAGERS): Step {

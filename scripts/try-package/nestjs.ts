@@ -8,7 +8,7 @@ import { LOOPBACK_ONLY } from '../offline/environment.js'
 import { runCommand, type Trial } from './trial.js'
 
 /** The arguments of `outbox` in docs/recipes/nestjs.md. */
-export const NEST_COMMAND = 'local --watch --iam --as Shop/Api/TaskDef/web -- npm start'
+export const NEST_COMMAND = 'local --watch --iam --as Shop/Api/TaskDef/web --check-calls -- npm start'
 
 /** What a developer's own run leaves in the example's folder. */
 const GENERATED = ['node_modules', 'dist', 'cdk.out']
@@ -68,7 +68,7 @@ export async function runNestApp(trial: Trial): Promise<string> {
     await closed
   }
   doesNotMatch(terminal, /OutboxWarning/)
-  return 'examples/nestjs builds, and an order reaches its listener through --as and --iam, without a warning'
+  return 'examples/nestjs builds, and an order reaches its listener through --as, --iam and --check-calls, without a warning'
 }
 
 /**

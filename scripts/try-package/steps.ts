@@ -4,6 +4,7 @@ import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
 import { runNestApp } from './nestjs.js'
 import { addToOldLock, runOldApp } from './old-lock.js'
+import { checkFaultyServer } from './server-checks.js'
 import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
 import type { Step } from './trial.js'
@@ -27,6 +28,7 @@ const PLAN: readonly PlannedStep[] = [
   ['types', resolveTypes, 'peers'],
   ['require', checkRequire, 'peers'],
   ['local', startLocally, 'synth'],
+  ['check-calls', checkFaultyServer, 'synth'],
   ['bundled-app', bundleApp, 'peers'],
   ['old-sdks', installOldSdks, 'peers'],
   ['old-clients', useOldClients, 'old-sdks'],

@@ -8,7 +8,7 @@ import type { LocalOptions, Pairs } from './options.js'
 
 const MAX_PORT = 65_535
 
-const AS_EXAMPLE = 'outbox local --as Shop/Api/Task/web -- npm run dev'
+const AS_EXAMPLE = 'outbox local --as Shop/Api/Task/web --check-calls -- npm run dev'
 
 /**
  * `outbox local`: runs until ctrl-C, or until the command of `--as` ends.
@@ -57,6 +57,10 @@ export async function localCommand(
       'run the command after -- with the variables and the role of this function or ECS container',
       pathArgument,
     )
+    .option(
+      '--check-calls',
+      'warn of mistakes around transactions in the Node server that --as runs; adds to its NODE_OPTIONS',
+    )
     .option('--lambda-authorizers', "run your APIs' Lambda authorizers (default: every request passes)")
 
   if (args.includes('local')) await addFaultOption(command)
@@ -75,7 +79,7 @@ export async function localCommand(
     .option('--no-console', 'do not start the web console')
     .option('--json', 'one JSON object per line')
     .action(async (words: readonly string[], options: LocalOptions) => {
-      const mistake = findCommandMistake(options.as, words, args)
+      const mistake = findCommandMistake(options, words, args)
       if (mistake !== undefined) command.error(`error: ${mistake}, as in: ${AS_EXAMPLE}`)
       if (options.context !== undefined && options.watch === undefined)
         command.error('error: --context needs --watch. Without --watch, pass the context to `cdk synth`.')
@@ -86,10 +90,11 @@ export async function localCommand(
 
 /** @param words the arguments that belong to no flag */
 function findCommandMistake(
-  path: string | undefined,
+  { as: path, checkCalls }: LocalOptions,
   words: readonly string[],
   args: readonly string[],
 ): string | undefined {
+  if (path === undefined && checkCalls) return '--check-calls needs --as'
   if (path === undefined)
     return words.length === 0
       ? undefined

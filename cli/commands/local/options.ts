@@ -16,6 +16,7 @@ export interface LocalOptions {
   readonly context?: Pairs
   readonly standIn?: Pairs
   readonly as?: string
+  readonly checkCalls?: true
   readonly iam?: true
   readonly lambdaAuthorizers?: true
 }

@@ -4,6 +4,7 @@ import type { LocalCloud } from '../../../local/cloud/index.js'
 import { USER_TIME_ZONE } from '../../watch/command.js'
 import { EXIT_CODE, type Terminal } from '../terminal.js'
 import { type ProcessGroup, startProcessGroup } from './process-group.js'
+import { withPreload } from './server-checks.js'
 
 /** These variables of the shell could select a real account, another endpoint or another table. */
 const NOT_INHERITED = /^(AWS|AMAZON|OUTBOX)_/i
@@ -13,6 +14,8 @@ interface OwnServerOptions {
   readonly path: string
   /** The program and its arguments. */
   readonly command: readonly string[]
+  /** A file that each Node process of the command loads first. */
+  readonly preload: string | undefined
   /** Our standard output is then only for JSON, so the command's goes to standard error. */
   readonly json: boolean
 }
@@ -53,9 +56,8 @@ export class OwnServer {
     if (this.#running !== undefined)
       this.#terminal.error(`Restarting the command, because the variables of ${path} have changed.`)
     await this.stop()
-    const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name))
     const group = await startProcessGroup(command, {
-      env: { ...Object.fromEntries(inherited), TZ: USER_TIME_ZONE, ...variables },
+      env: this.#buildEnvironment(variables),
       stdio: ['inherit', json ? process.stderr.fd : 'inherit', 'inherit'],
     })
     this.#running = { group, variables }
@@ -84,6 +86,19 @@ export class OwnServer {
     const running = this.#running
     this.#running = undefined
     await running?.group.stop()
+  }
+
+  #buildEnvironment(variables: Readonly<Record<string, string>>): NodeJS.ProcessEnv {
+    const inherited = Object.entries(process.env).filter(([name]) => !NOT_INHERITED.test(name))
+    const env: NodeJS.ProcessEnv = {
+      // By default, Turborepo hides the variables from its tasks, whose clients would then use the real account.
+      TURBO_ENV_MODE: 'loose',
+      ...Object.fromEntries(inherited),
+      TZ: USER_TIME_ZONE,
+      ...variables,
+    }
+    const { preload } = this.#options
+    return preload === undefined ? env : { ...env, NODE_OPTIONS: withPreload(env['NODE_OPTIONS'], preload) }
   }
 
   #reportLeftOut(names: string): void {

@@ -102,9 +102,28 @@ describe('outbox local --as', { timeout: 120_000 }, () => {
       COLOUR: 'red',
       OUTBOX_TABLE_NAME: expect.stringMatching(/^Shop-Table-/),
       AWS_EC2_METADATA_DISABLED: 'true',
+      TURBO_ENV_MODE: 'loose',
     })
+    expect(env.NODE_OPTIONS).not.toContain('server-checks')
     expect([...Object.keys(removed), 'PASSWORD'].filter((name) => name in env)).toEqual([])
     expect(error).toContain('Left out, because only AWS has their values: API_KEY, PASSWORD.')
+  })
+
+  it("keeps the shell's own TURBO_ENV_MODE, and leaves a command that is not Node alone with --check-calls", async () => {
+    const { code, out } = await runCliProcess(
+      [
+        'local',
+        '--check-calls',
+        '--assembly',
+        await shopAssembly(),
+        ...AS_WEB,
+        'sh',
+        '-c',
+        'echo mode $TURBO_ENV_MODE',
+      ],
+      { TURBO_ENV_MODE: 'strict' },
+    )
+    expect([code, out]).toEqual([0, expect.stringContaining('mode strict\n')])
   })
 
   it('runs npm with IAM enforced, follows deployments, and leaves no process after Ctrl-C', async () => {
@@ -179,6 +198,7 @@ describe('outbox local --as', { timeout: 120_000 }, () => {
     [['--as', 'Shop/Reader', '--', ''], 2, /--as needs a command after --/],
     [['--as', 'Shop/Reader', 'node', '--watch', 'main.js'], 2, /--as needs a command after --/],
     [['--as', '--', 'node'], 2, /Expected a construct path/],
+    [['--check-calls'], 2, /--check-calls needs --as/],
     [['--', 'node'], 2, /To run a command, add --as/],
   ])('refuses %j with one error', async (args, code, message) => {
     // The command sets the time zone of its process.
