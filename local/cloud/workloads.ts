@@ -45,7 +45,7 @@ export function findWorkloadEnvironment(
   const declared = Object.entries(workload.variables)
     // Libraries take these to mean that they run in Lambda.
     .filter(([name]) => !name.startsWith('AWS_LAMBDA_'))
-    .map(([name, value]) => [name, imported.localValue(String(value))])
+    .map(([name, value]) => [name, imported.localVariable(String(value))])
   return {
     variables: {
       ...Object.fromEntries(declared),

@@ -36,6 +36,13 @@ describe('cloud.environmentOf', () => {
         QUEUE_URL,
         QUEUE_ARN,
         BUS_ARN,
+        QUEUES: JSON.stringify({
+          mail: QUEUE_URL,
+          jobs: `${QUEUE_URL}.fifo`,
+          docs: 'https://example.com/sqs',
+        }),
+        QUEUE_LIST: `${QUEUE_URL},https://sqs.cn-north-1.amazonaws.com.cn/111122223333/imported`,
+        QUEUE_PREFIX: 'https://sqs.eu-west-1.amazonaws.com/111122223333',
       }),
       TaskPolicy: {
         Type: 'AWS::IAM::Policy',
@@ -98,6 +105,15 @@ describe('cloud.environmentOf', () => {
     })
     expect(cloud.standIns().map(({ name }) => name)).toEqual(['ssm:/shop/currency'])
     expect(cloud.environmentOf('Shop/Task/proxy')).not.toHaveProperty('CURRENCY')
+  })
+
+  it("points a queue's URL inside other text at the local cloud", () => {
+    const local = cloud.physicalId('imported')
+    expect(cloud.environmentOf('Shop/Task/web')).toMatchObject({
+      QUEUES: JSON.stringify({ mail: local, jobs: `${local}.fifo`, docs: 'https://example.com/sqs' }),
+      QUEUE_LIST: `${local},${local}`,
+      QUEUE_PREFIX: local.replace('/imported', ''),
+    })
   })
 
   it('finds a container and a skipped function in a nested stack', () => {

@@ -38,6 +38,8 @@ interface Created extends Import {
 }
 
 const QUEUE_URL = /^https:\/\/sqs\.[\w-]+\.amazonaws\.com(?:\.cn)?\/\d{12}\/([\w.-]+)$/
+/** What a queue's URL has before the queue's name. */
+const QUEUE_URL_PREFIXES = /https:\/\/sqs\.[\w-]+\.amazonaws\.com(?:\.cn)?\/\d{12}\b/g
 const STREAM_ARN = /\/stream\/[^*]+$/
 const CREATED_BY: Readonly<Record<string, Import['kind']>> = {
   'dynamodb CreateTable': 'table',
@@ -106,6 +108,15 @@ export class ImportedResources {
     const standIn = this.#created.get(keyOf(named))?.provisioned
     if (named.kind === 'custom bus') return standIn?.ref ?? local
     return STREAM_ARN.test(text) ? (standIn?.attributes['StreamArn'] ?? local) : local
+  }
+
+  /**
+   * Like `localValue`, but also for queue URLs inside other text, such as JSON. An SQS client sends to the host in a
+   * queue's URL, and nothing stops the user's own process from reaching AWS.
+   */
+  localVariable(text: string): string {
+    const localPrefix = this.#options.queueUrl('').replace(/\/$/, '')
+    return this.localValue(text).replace(QUEUE_URL_PREFIXES, localPrefix)
   }
 
   /** If a template declares what has a stand-in, it takes the stand-in over, with its rules, messages or items. */
