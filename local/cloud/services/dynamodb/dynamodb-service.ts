@@ -6,6 +6,7 @@ import type { KeysOf } from './partiql/rewrite.js'
 import { Replica } from './streams/replica.js'
 import { type StreamOptions, streamSettings } from './streams/stream-options.js'
 import { StreamRegistry } from './streams/stream-registry.js'
+import { acceptTableArns } from './table-arns.js'
 import { tableProvider } from './table-provider.js'
 import { ArnTranslation, Tables } from './tables.js'
 import { ExpirySweep, TimeToLive } from './time-to-live.js'
@@ -47,8 +48,9 @@ export function createDynamoDbService(
     random,
   })
   const tokens = new RequestTokens(clock)
+  const backend = dynamoDbBackend({ engine, arns, tables, streams, timeToLive, expiry, tokens, gate, clock })
   return {
-    backend: dynamoDbBackend({ engine, arns, tables, streams, timeToLive, expiry, tokens, gate, clock }),
+    backend: acceptTableArns(backend, environment),
     providers: [
       tableProvider('AWS::DynamoDB::Table', engine, tables, timeToLive, spies.warn),
       tableProvider('AWS::DynamoDB::GlobalTable', engine, tables, timeToLive, spies.warn),
