@@ -31,7 +31,7 @@ import {
 } from '../table/app-table.js'
 import { missingTtlErrors } from '../table/imported-table.js'
 import { createTable, ownTableProps, validateAttributeNames } from '../table/table.js'
-import { warnOfTableRisks } from '../table/table-warnings.js'
+import { warnOfForeignTable, warnOfTableRisks } from '../table/table-warnings.js'
 
 /**
  * The features of an imported inbox table. The CDK cannot inspect the table, so you declare them. If one is missing,
@@ -216,7 +216,10 @@ export function inboxTable(scope: Construct, inbox: InboxSettings, encryptionKey
       : []),
   ]
   if (errors.length > 0) throw invalidConfiguration(scope, errors)
-  if (resource === undefined) return table
+  if (resource === undefined) {
+    warnOfForeignTable(scope, table)
+    return table
+  }
   validateTableAtSynth(scope, resource, tableHas, (described) => [
     ...validateKeySchema(described, keys, 'inbox'),
     ...validateTtl(described, ttlAttribute, 'inbox'),

@@ -1,11 +1,11 @@
-import { Stack } from 'aws-cdk-lib'
+import { Stack, Token, TokenComparison } from 'aws-cdk-lib'
 import { CfnScalableTarget } from 'aws-cdk-lib/aws-applicationautoscaling'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IConstruct } from 'constructs'
 import type { TableRisk, TableShape } from '../../table-advice.js'
 import { finalNumber, finalProperty } from '../synth/final-values.js'
 import { resourcesIn } from '../synth/resource-type.js'
-import { type Warning, warnAtSynth } from '../synth/validation.js'
+import { addWarnings, type Warning, warnAtSynth } from '../synth/validation.js'
 import { describeTable, tableResource } from './app-table.js'
 
 /** Warns about the settings of a table of this app. Only `outbox doctor` can see those of an imported table. */
@@ -32,6 +32,29 @@ export function warnOfTableRisks(
       })),
     }).map(riskWarning)
   })
+}
+
+const TABLE_ARN = /^arn:[^:]+:dynamodb:([^:]+):([^:]+):table\//
+
+/**
+ * Warns if a table's ARN has another account or Region than the stack. `validateEnvironment` misses an imported `Table`,
+ * because the CDK gives it the stack's `env` whatever its ARN says. Values that are only known at deployment pass.
+ */
+export function warnOfForeignTable(scope: IConstruct, table: ITable): void {
+  const stack = Stack.of(scope)
+  const [, region = stack.region, account = stack.account] = TABLE_ARN.exec(table.tableArn) ?? []
+  const differences = [
+    { place: 'account', here: stack.account, there: account },
+    { place: 'Region', here: stack.region, there: region },
+  ].filter(({ here, there }) => Token.compareStrings(here, there) === TokenComparison.DIFFERENT)
+  if (differences.length === 0) return
+  const describe = (side: 'here' | 'there'): string =>
+    differences.map((difference) => `${difference.place} ${difference[side]}`).join(' and ')
+  const text =
+    `The table \`${table.tableName}\` is in ${describe('there')}, but this stack is in ${describe('here')}. ` +
+    "The functions get only the table's name, so they look for it in their own account and Region. " +
+    "To fix it, use a table in this stack's account and Region, or move the stack to the table's."
+  addWarnings(scope, [{ id: 'tableEnvironment', text }])
 }
 
 export function riskWarning({ id, what, fix }: TableRisk): Warning {

@@ -187,3 +187,48 @@ describe('an index key with another type than the outbox writes', () => {
     expect(warningsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [byExpiry(NUMBER)] }))).toEqual([])
   })
 })
+
+describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", (use) => {
+  function warningsFor(place: (stack: Stack) => string, stackProps: object = ENV): string[] {
+    const imported = (stack: Stack) => {
+      const tableArn = `arn:aws:dynamodb:${place(stack)}:table/stock`
+      const tableStreamArn = 'arn:aws:dynamodb:eu-west-1:111122223333:table/stock/stream/2026'
+      return Table.fromTableAttributes(stack, 'Stock', { tableArn, tableStreamArn })
+    }
+    const tableHas = { newImages: true, ownerIndex: true, timeToLive: true }
+    const { stack } =
+      use === 'outbox'
+        ? setUpOutboxStack((scope) => ({ table: imported(scope), tableHas }), stackProps)
+        : setUpConsumerStack(
+            (scope) => ({
+              ...TRANSACTIONAL,
+              inbox: { table: imported(scope), tableHas: { timeToLive: true } },
+            }),
+            stackProps,
+          )
+    return warningsOf(stack)
+  }
+
+  it.each<[string, (stack: Stack) => string, RegExp]>([
+    ['account', () => 'eu-west-1:444455556666', /`stock` is in account 444455556666.*111122223333/],
+    ['Region', () => 'us-east-1:111122223333', /`stock` is in Region us-east-1.*eu-west-1/],
+    [
+      'account, in a Region that only the deployment knows',
+      (stack) => `${new CfnParameter(stack, 'Region').valueAsString}:444455556666`,
+      /account 444455556666.*tableEnvironment/,
+    ],
+  ])('gives a warning for another %s', (_, place, expected) => {
+    expect(warningsFor(place)).toEqual([expect.stringMatching(expected)])
+  })
+
+  it("gives no warning in the stack's own account and Region", () => {
+    expect(warningsFor(() => 'eu-west-1:111122223333')).toEqual([])
+  })
+
+  it('gives no warning if either side is a token', () => {
+    expect(warningsFor(() => 'us-east-1:444455556666', {})).toEqual([])
+    expect(warningsFor((stack) => `eu-west-1:${new CfnParameter(stack, 'Account').valueAsString}`)).toEqual(
+      [],
+    )
+  })
+})
