@@ -1,18 +1,19 @@
-// A workload is a Lambda function or an ECS container. The user's own process can take its place, given its variables
-// and the keys of its role. That also works for a workload that the local cloud skips, because its properties are resolved.
+// A workload is a Lambda function, a web function or an ECS container. The user's own process can take its place, given
+// its variables and the keys of its role. That also works for a workload that the local cloud skips, because its
+// properties are resolved.
 
 import { LocalCloudError } from './core/errors.js'
 import { asRecord, type JsonRecord, recordsIn } from './core/json.js'
 import type { Caller } from './core/service.js'
 import type { DeployedStack, PhysicalResource } from './deployment/assembly/deployed-stack.js'
-import { pathOf, TASK_DEFINITION } from './deployment/assembly/run-or-skip.js'
+import { pathOf, TASK_DEFINITION, WEB_FUNCTION_REVISION } from './deployment/assembly/run-or-skip.js'
 import { bySimilarity } from './deployment/assembly/similar-names.js'
 import { sdkVariables } from './gateway/sdk-variables.js'
 import type { RunningCloud } from './start-local-cloud.js'
 
 interface Workload {
   readonly path: string
-  readonly kind: 'function' | 'container'
+  readonly kind: 'function' | 'web function' | 'container'
   readonly caller: Caller
   readonly variables: JsonRecord
   /** The names of the secrets and environment files that ECS would load. Only AWS has their values. */
@@ -41,7 +42,7 @@ export function findWorkloadEnvironment(
       `There is no function or ECS container '${path}' in the local cloud. It has: ${candidates.join(', ') || 'none'}.`,
     )
   }
-  if (workload.kind === 'container') standIns.listContainers()
+  if (workload.kind !== 'function') standIns.listContainers()
   const declared = Object.entries(workload.variables)
     // Libraries take these to mean that they run in Lambda.
     .filter(([name]) => !name.startsWith('AWS_LAMBDA_'))
@@ -77,7 +78,21 @@ function workloadsOf(stack: DeployedStack, resource: PhysicalResource): readonly
       ],
     }))
   // A function has no properties if they could not be resolved. Its variables are then unknown.
-  if (type !== 'AWS::Lambda::Function' || Object.keys(properties).length === 0) return []
+  if (Object.keys(properties).length === 0) return []
+  if (type === WEB_FUNCTION_REVISION) {
+    const { ExecutionRoleArn: role, EnvironmentVariables: variables } = asRecord(properties['ServiceConfig'])
+    return [
+      {
+        // The CDK puts the revision inside the web function's construct.
+        path: path.replace(/\/Revision$/, ''),
+        kind: 'web function',
+        caller: callerWith(role),
+        variables: asRecord(variables),
+        leftOut: [],
+      },
+    ]
+  }
+  if (type !== 'AWS::Lambda::Function') return []
   return [
     {
       path,

@@ -17,6 +17,7 @@ import {
   outboxRowDenials,
 } from '../table/access.js'
 import type { TableAttributes } from '../table/table.js'
+import { noteWebFunctionVariables } from './web-function.js'
 
 /**
  * Allows transactions on the table, and denies every other way to write an outbox row. Apart from bulk loads, the
@@ -112,6 +113,7 @@ export function setWriterEnvironment(
   const fn = functionOf(grantee)
   if (fn === undefined) {
     if ('functionArn' in grantee) addWarnings(outbox, [IMPORTED_WRITER])
+    else noteWebFunctionVariables(grantee)
     return
   }
   warnAtSynth(fn, () => oldRuntimeWarnings(fn))

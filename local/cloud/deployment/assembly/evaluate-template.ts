@@ -97,10 +97,15 @@ export class TemplateEvaluation {
     throw new LocalCloudError(`Expected the properties of ${consumer} to be an object.`)
   }
 
-  /** Lets the user set the stand-ins in the variables of an ECS task definition, for `outbox local --as`. */
+  /** Lets the user set the stand-ins in the variables of an ECS task definition or a web function, for `outbox local --as`. */
   addContainerStandIns(logicalId: string, { Type: type, Properties: declared }: TemplateResource): void {
-    for (const container of recordsIn(asRecord(declared)['ContainerDefinitions']))
-      this.#resolve(container['Environment'] ?? [], `${type} '${logicalId}'`, 'container')
+    const { ContainerDefinitions: containers, ServiceConfig: webFunction } = asRecord(declared)
+    const environments = [
+      ...recordsIn(containers).map((container) => container['Environment']),
+      asRecord(webFunction)['EnvironmentVariables'],
+    ]
+    for (const variables of environments)
+      this.#resolve(variables ?? [], `${type} '${logicalId}'`, 'container')
   }
 
   /** The outputs whose condition holds, in the template's order. */

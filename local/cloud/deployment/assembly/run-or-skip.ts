@@ -7,6 +7,7 @@ import type { TemplateEvaluation } from './evaluate-template.js'
 
 const NESTED_STACK = 'AWS::CloudFormation::Stack'
 export const TASK_DEFINITION = 'AWS::ECS::TaskDefinition'
+export const WEB_FUNCTION_REVISION = 'AWS::Lambda::WebFunctionRevision'
 
 /** A resource as the template declares it. */
 export interface Wanted {
@@ -47,7 +48,8 @@ export async function runOrSkip(
       request = { ...request, properties: await deployment.imported.prepare(request) }
       return await run({ ...declared, request })
     }
-    if (type === TASK_DEFINITION) evaluation.addContainerStandIns(logicalId, declared.declaration)
+    if (type === TASK_DEFINITION || type === WEB_FUNCTION_REVISION)
+      evaluation.addContainerStandIns(logicalId, declared.declaration)
   } catch (error) {
     if (!(error instanceof NotEmulated)) throw error
     if (runs) reason = error.message
