@@ -1,5 +1,6 @@
 import { randomUUID } from 'node:crypto'
-import type { Ledger } from 'serverless-outbox/local'
+import type { Ledger, LocalCloud } from 'serverless-outbox/local'
+import { RequestFailures } from './request-failures.js'
 
 interface OrderResponse {
   readonly order: { readonly orderId: string }
@@ -13,8 +14,10 @@ const MAX_TRIES = 5
 export class OrdersClient {
   readonly #url: string
   readonly #ledger: Ledger
+  readonly #failures = new RequestFailures()
 
-  constructor(url: string, ledger: Ledger) {
+  constructor(cloud: LocalCloud, url: string, ledger: Ledger) {
+    cloud.listen({ onInvocation: this.#failures.onInvocation })
     this.#url = url
     this.#ledger = ledger
   }
@@ -45,8 +48,11 @@ export class OrdersClient {
       await response.body?.cancel()
       return this.#post(path, body, key, tries + 1)
     }
-    if (!response.ok)
-      throw new Error(`POST /${path} was answered with ${response.status}: ${await response.text()}`)
+    if (!response.ok) {
+      const failure = `POST /${path} was answered with ${response.status}: ${await response.text()}`
+      const cause = this.#failures.causeOf(key)
+      throw new Error(cause === undefined ? failure : `${failure}\n${cause}`)
+    }
     const result = (await response.json()) as OrderResponse
     this.#ledger.acknowledge(result.eventId)
     return result
