@@ -117,6 +117,24 @@ describe('a task that outlives its transaction', () => {
     expect(app.writes).toEqual([])
   })
 
+  it.each(['save', 'current'] as const)(
+    'is told by `%s` how to bind a task in a shared queue',
+    async (name) => {
+      const app = setUp()
+      const late = await bindToEnded(app.outbox, app[name])
+      await expect(late()).rejects.toMatchObject(noTransaction('`AsyncResource.bind`'))
+    },
+  )
+
+  it('is told the same by `enqueue`', async () => {
+    const { outbox } = setUp()
+    const late = await outbox.transact((tx) => {
+      tx.publish(payment('o-1'))
+      return AsyncResource.bind(() => outbox.enqueue(payment('o-2')))
+    })
+    expect(late).toThrow('`AsyncResource.bind`')
+  })
+
   it("cannot use another outbox's `run`", async () => {
     const late = await bindToEnded(recordOutbox().outbox, setUp().save)
     await expect(late()).rejects.toMatchObject(noTransaction('a transaction that has ended'))
