@@ -22,6 +22,11 @@ const CASES: [title: string, body: string, codes: string[]][] = [
   // Without a condition, a put and a read of one item also look like a lost update.
   ['gets what it has put', `${PUT}; ${GET}`, [HINT, 'OUTBOX_UNGUARDED_READ']],
   ['gets what it has updated', `${UPDATE}; ${GET}`, [HINT]],
+  [
+    "gets what it has put by the table's ARN",
+    `${PUT}; await db.get({ TableName: arnOf(TableName), Key })`,
+    [HINT, 'OUTBOX_UNGUARDED_READ'],
+  ],
   ['gets what it has deleted', `tx.delete({ TableName, Key }); ${GET}`, [HINT]],
   ['gets what an inner run has written', `await unit.run(() => ${UPDATE}); ${GET}`, [HINT]],
   ['has its item in a batch', `${PUT}; ${batchGet(`[{ pk: 'b', sk: '1' }, Key]`)}`, [HINT]],
@@ -81,7 +86,8 @@ import { Outbox, OutboxUnitOfWork } from 'serverless-outbox'
 const db = DynamoDBDocument.from(new DynamoDBClient())
 const unit = new OutboxUnitOfWork(Outbox.fromEnvironment())
 const Key = { pk: 'secret', sk: '1' }
-export async function handler(index) {
+export async function handler(index, { invokedFunctionArn }) {
+  const arnOf = (name) => invokedFunctionArn.replace(':lambda:', ':dynamodb:').replace(/function:.*/, 'table/' + name)
   const TableName = 'case' + index
   let after
   await unit.run(async () => {
@@ -130,7 +136,7 @@ it.each(CASES.map(([title, , codes], index) => ({ title, codes, index })))(
     expect(result).toMatchObject({ kind: 'success' })
     expect(warnings.map(([, { code }]) => code)).toEqual(codes)
     for (const [message] of warnings)
-      expect(message).toMatch(new RegExp(`^(?!.*secret).* table case${index} `))
+      expect(message).toMatch(new RegExp(`^(?!.*secret).* table \\S*case${index} `))
     expect([...cloud.logLines('Shop/Writer'), ...cloud.warnings()].join()).not.toMatch(/HINT_|OutboxWarning/)
   },
 )

@@ -80,6 +80,7 @@ describe('a server with mistakes', () => {
     onTestFinished(() => group.stop())
     const output = () => readFileSync(project.path('output.txt'), 'utf8')
     await vi.waitFor(() => expect(output()).toContain('served'), { timeout: 100_000 })
+    expect(output().match(/^--check-calls is watching/gm)).toHaveLength(1)
     return printedWarnings(output())
   }
 
@@ -142,16 +143,17 @@ describe('a response of Express', () => {
       const write = () => unit.current().put({ Item: key() })
       const publish = () => unit.current().publish(anythingGoes.create({ aggregateId: 'a', data: null }))
       const server = express()
-        .post('/', ${handlers})
+        .post('/orders/:id', ${handlers})
         .use((_, __, res, ___) => res.status(402).end())
         .listen(0, '127.0.0.1', async () => {
-          const post = async () => (await fetch('http://127.0.0.1:' + server.address().port, { method: 'POST' })).text()
+          const post = async () => (await fetch('http://127.0.0.1:' + server.address().port + '/orders/secret', { method: 'POST' })).text()
           // The second round uses the connections of the first.
           for (const _ of [1, 2]) await Promise.all(Array.from({ length: 5 }, post))
           server.close()
         })`
     const project = setUpProject({ 'server.mjs': bundle(code, 'esm', 'external') })
     const { stderr } = await promisify(execFile)(process.execPath, [project.path('server.mjs')], { env })
+    expect(stderr).not.toMatch(/sent its response (?!to POST \/orders\/:id )/)
     return printedWarnings(stderr)
   }
 

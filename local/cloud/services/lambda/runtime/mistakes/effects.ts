@@ -1,5 +1,6 @@
 // Guesses from an HTTP call whether it changes something. If in doubt, it says no, because a false alarm fails a test.
 
+import { tableNameOf } from '../../../../core/arn.js'
 import type { HttpCall } from './http-calls.js'
 
 /** A call that changes something. */
@@ -76,6 +77,10 @@ export function parseTableInput({ body }: HttpCall): TableInput {
     // The client has sent its body in another way.
     return {}
   }
+}
+
+export function isSameTable(one = '', other = ''): boolean {
+  return tableNameOf(one) === tableNameOf(other)
 }
 
 /** Whether a transaction's item or key, in the DocumentClient's format, has a call's key. */

@@ -62,14 +62,21 @@ export function watchHttpCalls(onCall: (call: HttpCall) => OnEnd | undefined): v
 }
 
 /** `onResponse` runs in the context of the code that responds. Node's channel reports a response only once it has left. */
-export function watchResponses(onResponse: () => void): void {
+export function watchResponses(onResponse: (name: string) => void): void {
   ServerResponse.prototype.end = new Proxy(ServerResponse.prototype.end, {
     apply(end, response: ServerResponse, args: unknown[]) {
       // A request that is injected inside the process has no real socket, and its response reaches no client.
-      if (!response.writableEnded && response.req?.socket instanceof Socket) onResponse()
+      if (!response.writableEnded && response.req?.socket instanceof Socket)
+        onResponse(nameResponse(response))
       return Reflect.apply(end, response, args)
     },
   })
+}
+
+/** A request's path can hold a secret, so the name has only the pattern that Express keeps of its route. */
+function nameResponse({ req }: ServerResponse): string {
+  const { method, route } = req as { readonly method?: string; readonly route?: { readonly path?: unknown } }
+  return `its response to ${typeof route?.path === 'string' ? `${method} ${route.path}` : `a ${method}`}`
 }
 
 function fromUndici({ method, origin, path, headers }: UndiciRequest): HttpCall {

@@ -7,6 +7,7 @@ import {
   findEffect,
   hasKey,
   isFailure,
+  isSameTable,
   nameTableCall,
   parseTableInput,
   type TableInput,
@@ -86,17 +87,18 @@ export function warnOfMistakes(
     if (!disabled.includes(code) && !disabled.includes('OutboxWarning'))
       warn(`sent ${call} ${ADVICE[code]}`, code)
   }
-  const responded = new WeakSet<TransactionRun>()
+  const responded = new WeakMap<TransactionRun, string>()
   const currentTransaction = followRuns('transaction', (run: TransactionRun) => {
     checkReads(run, report)
-    if (responded.has(run)) checkResponse(run, report)
+    const response = responded.get(run)
+    if (response !== undefined) checkResponse(run, response, report)
   })
   if (host === 'server')
-    watchResponses(() => {
+    watchResponses((response) => {
       const transaction = currentTransaction()
-      if (transaction?.state === 'running') responded.add(transaction)
+      if (transaction?.state === 'running') responded.set(transaction, response)
       // Express's `next` returns before an `async` route has responded.
-      if (transaction?.state === 'returned') checkResponse(transaction, report)
+      if (transaction?.state === 'returned') checkResponse(transaction, response, report)
     })
   const currentHandler = followRuns('handler', (run: HandlerRun) => checkResults(run, report))
   watchHttpCalls((call) => {
@@ -156,13 +158,13 @@ function checkReads({ message, calls: reads }: TransactionRun, report: Report): 
   if (mayBeGuarded) return
   for (const read of reads) {
     const isPut = actions.some(
-      ({ TableName, Item }) => TableName === read.TableName && Item && hasKey(Item, read.Key),
+      ({ TableName, Item }) => isSameTable(TableName, read.TableName) && Item && hasKey(Item, read.Key),
     )
     if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall('GetItem', read.TableName))
   }
 }
 
 /** A transaction from which a server has responded may only read. */
-function checkResponse({ message }: TransactionRun, report: Report): void {
-  if (message.userWrites?.().length || message.hasEvents?.()) report('OUTBOX_EARLY_RESPONSE', 'its response')
+function checkResponse({ message }: TransactionRun, response: string, report: Report): void {
+  if (message.userWrites?.().length || message.hasEvents?.()) report('OUTBOX_EARLY_RESPONSE', response)
 }

@@ -1,6 +1,13 @@
 // Finds a read that asks for an item which the open transaction has written. If in doubt, it finds none.
 
-import { awsOperationOf, hasKey, nameTableCall, parseTableInput, type TableInput } from './effects.js'
+import {
+  awsOperationOf,
+  hasKey,
+  isSameTable,
+  nameTableCall,
+  parseTableInput,
+  type TableInput,
+} from './effects.js'
 import type { HttpCall } from './http-calls.js'
 import type { UserAction } from './outbox-runs.js'
 
@@ -33,10 +40,12 @@ export function findReadBack(call: HttpCall, writes: readonly UserAction[]): str
   const operation = awsOperationOf(call)
   if (writes.length === 0 || !READS.includes(operation)) return undefined
   const input: ReadInput = parseTableInput(call)
-  const written = writes.find(({ TableName = '', Item, Key }) => {
-    const read = input.TableName === TableName ? input : input.RequestItems?.[TableName]
-    return read && !NARROWING.some((name) => name in read) && covers(read, Item ?? Key ?? {})
-  })
+  const reads = Object.entries(input.RequestItems ?? { [input.TableName ?? '']: input }).filter(
+    ([, read]) => !NARROWING.some((name) => name in read),
+  )
+  const written = writes.find(({ TableName, Item, Key }) =>
+    reads.some(([table, read]) => isSameTable(table, TableName) && covers(read, Item ?? Key ?? {})),
+  )
   return written && nameTableCall(operation, written.TableName)
 }
 

@@ -1,7 +1,15 @@
 // `outbox local --as … --check-calls` loads the bundle of this file into each Node process of its command, before that
 // process's own code.
 
+import { subscribe } from 'node:diagnostics_channel'
 import { warnOfMistakes } from './mistakes.js'
+
+// npm and other tools can replace NODE_OPTIONS. Without this line, a server that lacks the checks would look clean.
+let isAnnounced = false
+subscribe('serverless-outbox.transaction.start', () => {
+  if (!isAnnounced) console.error('--check-calls is watching the transactions of this process.')
+  isAnnounced = true
+})
 
 const given = new Set<string>()
 
