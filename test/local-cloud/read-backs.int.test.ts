@@ -134,7 +134,7 @@ it.each(CASES.map(([title, , codes], index) => ({ title, codes, index })))(
     const warnings = emitWarning.mock.calls.filter(([, options]) => options?.type === 'OutboxWarning')
     emitWarning.mockRestore()
     expect(result).toMatchObject({ kind: 'success' })
-    expect(warnings.map(([, { code }]) => code)).toEqual(codes)
+    expect(warnings.map(([, options]) => options?.code)).toEqual(codes)
     for (const [message] of warnings)
       expect(message).toMatch(new RegExp(`^(?!.*secret).* table \\S*case${index} `))
     expect([...cloud.logLines('Shop/Writer'), ...cloud.warnings()].join()).not.toMatch(/HINT_|OutboxWarning/)
