@@ -32,6 +32,7 @@ it.each([
       'create-consumer',
       'consumer-handler',
       'consumer',
+      'event-runner',
       'setup/',
       'settle/',
       'consumer-report',

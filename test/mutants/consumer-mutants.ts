@@ -46,7 +46,7 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'the check that a message was not given back before its handler starts',
-    file: 'lib/consumer/consumer.ts',
+    file: 'lib/consumer/event-runner.ts',
     text: 'known.signal.throwIfAborted()',
     instead: '',
     killedBy: 'test/consumer/message/invocation.unit.test.ts',

@@ -1,0 +1,199 @@
+import { OutboxError, OutOfTime } from '../errors.js'
+import { ambientCause } from '../event/context.js'
+import { watchLateWrites } from '../outbox/late-write.js'
+import { warnOfReturnedEvents } from '../outbox/lost-events.js'
+import { publishRun } from '../telemetry/channels.js'
+import type { TracedDelivery, TracedOutcome, Tracing } from '../telemetry/tracing.js'
+import type { OutsideEffects } from './inbox/outside-effects.js'
+import type { Effect, Handled, TransactionalInbox } from './inbox/transactional-inbox.js'
+import { type Delivery, withDelivery } from './message/delivery.js'
+import type { Interpreter, Task } from './message/interpreter.js'
+import type { Invocation } from './message/invocation.js'
+import type { Message } from './message/message.js'
+import { isLastReceive, type RetrySchedule } from './message/retry-schedule.js'
+import type { ConsumedEvent } from './message/subscription.js'
+import type { Attempt, Failure, Services } from './settle/attempt.js'
+import type { Early } from './settle/hold.js'
+
+/** Why a message was not handled. */
+export type Problem = Failure | Early
+
+/** Undefined if there was nothing to do. */
+type Outcome = Problem | Handled | undefined
+
+export type ReadBody =
+  { readonly message: Message } | { readonly message?: undefined; readonly error: unknown }
+
+type KnownDelivery = Omit<Delivery, 'source' | 'lambdaContext'>
+
+export interface RunnerParts extends Services {
+  readonly interpreter: Interpreter
+  /** Set at most one of `inbox` and `outsideEffects`. @default - neither: an event is handled at each delivery */
+  readonly inbox?: TransactionalInbox
+  readonly outsideEffects?: Pick<OutsideEffects, 'handle'>
+  readonly retry?: RetrySchedule
+  /** Whether events of unknown types are part of the aggregate's history. The inbox then moves past them. */
+  readonly getsAllEvents: boolean
+  /** Whether contexts are verified before a handler sees them. */
+  readonly verifiesContext: boolean
+  /** @default - no spans */
+  readonly tracing?: Tracing
+}
+
+/** Gives one event one try, through the inbox to its handler. The caller decides what then happens to its message. */
+export class EventRunner {
+  readonly #parts: RunnerParts
+
+  constructor(parts: RunnerParts) {
+    this.#parts = parts
+  }
+
+  /** @param schedule of the message's queue, if the consumer retries its messages */
+  tryMessage(attempt: Attempt, schedule: RetrySchedule | undefined): Promise<Outcome> {
+    const { record, message } = attempt.received
+    const { eventSourceARN: queueArn, messageId } = record
+    const traced = { message, queueArn, messageId, attempt: attempt.current.attempt }
+    return this.#traced(traced, () => this.#tryMessage(attempt, schedule))
+  }
+
+  /** For an event that EventBridge has sent without a queue. */
+  trySingle(read: ReadBody, invocation: Invocation): Promise<Outcome> {
+    return this.#traced({ message: read.message, attempt: 1 }, () => this.#trySingle(read, invocation))
+  }
+
+  /** For the copy of a held event. @throws whatever refuses or fails the event */
+  runCopy(
+    message: Message,
+    queueArn: string | undefined,
+    invocation: Invocation,
+    known: KnownDelivery,
+  ): Promise<Handled | undefined> {
+    const { attempt, signal } = known
+    return this.#traced({ message, queueArn, attempt, signal }, async () =>
+      this.#run(await this.#parts.interpreter.interpret(message), invocation, known),
+    )
+  }
+
+  async #tryMessage(attempt: Attempt, schedule: RetrySchedule | undefined): Promise<Outcome> {
+    const { received, invocation, current, isLastTry } = attempt
+    const { interpreter } = this.#parts
+    const { message } = received
+    if (message === undefined) return this.#refuseOrIgnore(received.error)
+    let task: Task
+    try {
+      task = await invocation.beforeResponse(() => interpreter.interpret(message))
+    } catch (error) {
+      return { kind: error instanceof OutOfTime ? 'notStarted' : 'refused', error }
+    }
+    const event = eventOf(task)
+    if (!invocation.hasTimeForEvent()) return failUnstarted(task, attempt, schedule)
+    try {
+      const handled = await invocation.runEvent((signal) =>
+        this.#run(task, invocation, { attempt: current.attempt, isLastTry, signal }),
+      )
+      return handled?.kind === 'early' ? { ...handled, event } : handled
+    } catch (error) {
+      return { kind: 'failed', error, event }
+    }
+  }
+
+  async #trySingle(read: ReadBody, invocation: Invocation): Promise<Outcome> {
+    if (read.message === undefined) return this.#refuseOrIgnore(read.error)
+    let task: Task
+    try {
+      task = await this.#parts.interpreter.interpret(read.message)
+    } catch (error) {
+      return { kind: 'refused', error }
+    }
+    try {
+      const handled = await invocation.runOnlyEvent((signal) =>
+        this.#run(task, invocation, { signal, attempt: 1 }),
+      )
+      if (handled?.kind !== 'early') return handled
+      throw new OutboxError(
+        'INVALID_CONFIGURATION',
+        'Expected the events of an ordered consumer to come through an SQS queue, got ' +
+          'a direct invocation by EventBridge, which cannot wait: put a queue in between',
+        { path: 'hold' },
+      )
+    } catch (error) {
+      return { kind: 'failed', error, event: eventOf(task) }
+    }
+  }
+
+  /** Returns undefined if the message that could not be read is one to skip. */
+  #refuseOrIgnore(error: unknown): Failure | undefined {
+    if (!this.#parts.interpreter.ignores(error)) return { kind: 'refused', error }
+    this.#parts.report.ignored()
+    return undefined
+  }
+
+  #traced<Result extends TracedOutcome>(
+    delivery: TracedDelivery,
+    work: () => Promise<Result>,
+  ): Promise<Result> {
+    return this.#parts.tracing?.process(delivery, work) ?? work()
+  }
+
+  /** Returns undefined if there was nothing to do. */
+  async #run(task: Task, invocation: Invocation, known: KnownDelivery): Promise<Handled | undefined> {
+    const { inbox, outsideEffects, report, retry, getsAllEvents, verifiesContext } = this.#parts
+    const { metadata } = task
+    if (task.kind === 'ignore') {
+      report.ignored()
+      if (!getsAllEvents || task.reason === 'replay') return undefined
+      return task.reason === 'unknown'
+        ? inbox?.handle(metadata, () => undefined)
+        : inbox?.advancePast(metadata)
+    }
+    if (task.guessedTransform) report.guessedTransform(metadata)
+    const delivery = { ...known, source: task.source, lambdaContext: invocation.context }
+    // `onError` gets this object, even if the handler gets a copy or never runs.
+    withDelivery(task.event, delivery)
+    const onLate = (error: OutboxError): void => report.lateWrite(error, metadata, retry?.giveUpSeconds)
+    let runs = 0
+    const effect: Effect = async (tx, order) => {
+      // The inbox may answer after the message was given back, even in a later invocation.
+      known.signal.throwIfAborted()
+      if (tx !== undefined) watchLateWrites(tx, { event: metadata, onLate })
+      // A handler may change its event. The next run must not see that, and with `attempts`, neither must `onError`.
+      runs += 1
+      const event = runs > 1 || (inbox && inbox.attempts > 1) ? task.rebuildEvent() : task.event
+      const delivered = withDelivery(order === undefined ? event : { ...event, order }, delivery)
+      const run = { signal: known.signal, isLastTry: known.isLastTry === true }
+      warnOfReturnedEvents(await publishRun('handler', run, () => task.handler(delivered, tx)), tx)
+    }
+    const cause = { ...metadata, context: metadata.context ?? {}, isVerified: verifiesContext }
+    const handled = await ambientCause.run(cause, async (): Promise<Handled> => {
+      if (inbox !== undefined) return inbox.handle(metadata, effect, { invocation, signal: known.signal })
+      if (outsideEffects !== undefined) return outsideEffects.handle(metadata, effect, invocation)
+      await effect()
+      return { kind: 'handled' }
+    })
+    report.handled(handled, metadata)
+    return handled
+  }
+}
+
+/** No handler runs, but `onError` gets the event, and may ask for its delivery. */
+function failUnstarted(
+  task: Task,
+  { invocation, current }: Attempt,
+  schedule: RetrySchedule | undefined,
+): Failure {
+  const error = new OutOfTime('Too little time was left to start the handler')
+  if (task.kind === 'ignore') return { kind: 'notStarted', error }
+  const event = withDelivery(task.event, {
+    signal: AbortSignal.abort(error),
+    attempt: current.attempt,
+    // `giveUpAfter` does not end the tries of an event that has not started.
+    isLastTry: schedule && isLastReceive(schedule, current),
+    source: task.source,
+    lambdaContext: invocation.context,
+  })
+  return { kind: 'notStarted', error, event }
+}
+
+function eventOf(task: Task): ConsumedEvent | undefined {
+  return task.kind === 'handle' ? task.event : undefined
+}
