@@ -39,6 +39,7 @@ export const ENVIRONMENT = {
   consumerName: 'OUTBOX_CONSUMER_NAME',
   consumerDefinition: 'OUTBOX_CONSUMER_DEFINITION',
   subscribed: 'OUTBOX_SUBSCRIBED',
+  rateLimit: 'OUTBOX_RATE_LIMIT',
   inboxEffects: 'OUTBOX_INBOX_EFFECTS',
   inboxIsShared: 'OUTBOX_INBOX_IS_SHARED',
   inboxTableName: 'OUTBOX_INBOX_TABLE_NAME',

@@ -36,6 +36,7 @@ it.each([
       'setup/',
       'settle/',
       'consumer-report',
+      'rate-limit/',
       'inbox/',
       'message/',
     ],

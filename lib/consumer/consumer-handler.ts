@@ -1,15 +1,16 @@
 // The parts of a consumer that need no table. Nothing here may import DynamoDB's client, not even on demand.
 
+import { ENVIRONMENT } from '../environment.js'
 import { invalidOption } from '../errors.js'
 import type { ConsumedDefinition } from '../event/event-types.js'
 import { Consumer, type ConsumerParts } from './consumer.js'
 import { ConsumerReport } from './consumer-report.js'
-import type { RetryStateStore } from './inbox/retry-state-store.js'
 import { type QueueOf, sqsQueues } from './message/consumer-queue.js'
 import type { LambdaContext } from './message/delivery.js'
 import { BatchFailer } from './message/fail-batch.js'
 import { Interpreter } from './message/interpreter.js'
 import type { BatchResponse } from './message/queue-record.js'
+import type { RetryStore } from './message/retry-schedule.js'
 import { assertAsDeployed, deploymentWarnings } from './setup/as-deployed.js'
 import type { ConsumerOptions, PlainConsumerOptions } from './setup/consumer-options.js'
 import type { ConsumerSettings } from './setup/consumer-settings.js'
@@ -24,13 +25,13 @@ export type ConsumerHandler = (event: unknown, context?: LambdaContext) => Promi
 
 /** The parts that depend on the kind of inbox. Those that are loaded on demand come later. */
 type OwnParts = Omit<ConsumerParts, 'report' | 'retry' | 'batchFailer' | 'outsideEffects'> & {
-  readonly stateStore?: RetryStateStore
+  readonly stateStore?: RetryStore
   readonly loadOutsideEffects?: () => Promise<ConsumerParts['outsideEffects']>
 }
 
 /**
  * Like `createConsumer`, for a definition with `effects: 'repeatable'`. It does the same, but starts faster, because its
- * bundle contains neither DynamoDB's client nor Powertools' idempotency utility.
+ * bundle contains neither DynamoDB's client nor Powertools' idempotency utility. It cannot keep to a `rateLimit`.
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the handler, the option or the variable, when the function starts
  */
@@ -59,6 +60,11 @@ export function createConsumerWithoutInbox(
   if (isConsumerDefinition(consumer)) {
     if (consumer.effects !== 'repeatable') throw invalidOption('effects', `be 'repeatable': ${fix}`)
   } else if (consumer?.inbox !== undefined) throw invalidOption('inbox', `be absent: ${fix}`)
+  if (process.env[ENVIRONMENT.rateLimit] !== undefined)
+    throw invalidOption(
+      'rateLimit',
+      'be absent from the construct: use `createConsumer` for a consumer with a rate limit',
+    )
   const settings = readArguments(consumer, handlers, handlerOptions)
   return consumerHandler(settings, () => basicParts(settings))
 }

@@ -99,6 +99,17 @@ export class ConsumerReport {
     this.#telemetry.count(CONSUMER_METRIC.held, 1)
   }
 
+  /** @param tableError the error of the rate limit's table, if that is why the event got no turn */
+  noTurn(tableError: unknown, of: About): void {
+    this.held()
+    if (tableError !== undefined) this.rateLimitFailed(tableError, of)
+    else this.#telemetry.info('An event got no turn of its rate limit, and will come again', logged(of))
+  }
+
+  rateLimitFailed(error: unknown, of: About): void {
+    this.#warn("The rate limit's table failed. The event has not run, and will come again", error, of)
+  }
+
   /** The alarm also takes the metric as a sign that the function runs, so even 0 is reported. */
   waitingFor(missing: readonly string[], seconds: number, of: About): void {
     const stuckSeconds = Math.round(seconds)

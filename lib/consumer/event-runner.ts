@@ -1,4 +1,4 @@
-import { OutboxError, OutOfTime } from '../errors.js'
+import { NoTurn, OutboxError, OutOfTime } from '../errors.js'
 import { ambientCause } from '../event/context.js'
 import { watchLateWrites } from '../outbox/late-write.js'
 import { warnOfReturnedEvents } from '../outbox/lost-events.js'
@@ -12,6 +12,7 @@ import type { Invocation } from './message/invocation.js'
 import type { Message } from './message/message.js'
 import { isLastReceive, type RetrySchedule } from './message/retry-schedule.js'
 import type { ConsumedEvent } from './message/subscription.js'
+import type { Turns } from './rate-limit/turns.js'
 import type { Attempt, Failure, Services } from './settle/attempt.js'
 import type { Early } from './settle/hold.js'
 
@@ -32,6 +33,8 @@ export interface RunnerParts extends Services {
   readonly inbox?: TransactionalInbox
   readonly outsideEffects?: Pick<OutsideEffects, 'handle'>
   readonly retry?: RetrySchedule
+  /** @default - no rate limit */
+  readonly turns?: Pick<Turns, 'wait'>
   /** Whether events of unknown types are part of the aggregate's history. The inbox then moves past them. */
   readonly getsAllEvents: boolean
   /** Whether contexts are verified before a handler sees them. */
@@ -93,7 +96,7 @@ export class EventRunner {
       )
       return handled?.kind === 'early' ? { ...handled, event } : handled
     } catch (error) {
-      return { kind: 'failed', error, event }
+      return { kind: error instanceof NoTurn ? 'notStarted' : 'failed', error, event }
     }
   }
 
@@ -137,7 +140,7 @@ export class EventRunner {
 
   /** Returns undefined if there was nothing to do. */
   async #run(task: Task, invocation: Invocation, known: KnownDelivery): Promise<Handled | undefined> {
-    const { inbox, outsideEffects, report, retry, getsAllEvents, verifiesContext } = this.#parts
+    const { inbox, outsideEffects, report, retry, getsAllEvents, verifiesContext, turns } = this.#parts
     const { metadata } = task
     if (task.kind === 'ignore') {
       report.ignored()
@@ -155,6 +158,8 @@ export class EventRunner {
     const effect: Effect = async (tx, order) => {
       // The inbox may answer after the message was given back, even in a later invocation.
       known.signal.throwIfAborted()
+      // After the inbox's claim, so that a duplicate takes no turn, and no call comes between the turn and the handler.
+      if (turns !== undefined) await turns.wait(invocation)
       if (tx !== undefined) watchLateWrites(tx, { event: metadata, onLate })
       // A handler may change its event. The next run must not see that, and with `attempts`, neither must `onError`.
       runs += 1

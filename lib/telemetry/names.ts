@@ -108,7 +108,7 @@ export const CONSUMER_METRIC = {
   gap: 'GapsSeen',
   /** Events that arrived after a later event of the same aggregate. */
   late: 'EventsLate',
-  /** How often an early event was left in the queue to wait for missing ones. */
+  /** How often an early event was left in the queue to wait for missing ones, or an event got no turn of its rate limit. */
   held: 'EventsHeld',
   /** Events that went to the dead-letter queue because the events before them did not arrive in time. */
   gapNotFilled: 'GapsNotFilled',

@@ -40,6 +40,7 @@ import {
   validateOwnInbox,
 } from './inbox.js'
 import { type GivenQueueProps, type QueueSettings, queueSettings, validateQueue } from './queues.js'
+import { RateLimit, validateRateLimit } from './rate-limit.js'
 import {
   type ConsumerRetryProps,
   type ConsumerRetrySettings,
@@ -82,6 +83,7 @@ export interface GivenConsumerProps extends GivenQueueProps {
   readonly encryptionKey?: IKey
   readonly rule?: IRule
   readonly compact?: boolean
+  readonly rateLimit?: RateLimit
 }
 
 /** Both forms of a consumer become this at the entrance. */
@@ -140,6 +142,11 @@ export const CONSUMER_PROP_TYPES: PropTypes = {
   rule: CONSTRUCT,
   'inbox.table': CONSTRUCT,
   compact: FLAG,
+  rateLimit: {
+    expected:
+      "a construct such as `new RateLimit(this, 'Provider', { events: 2, per: Duration.seconds(1) })`",
+    accepts: (value) => value instanceof RateLimit,
+  },
   events: ARRAY,
   sources: ARRAY,
   retention: DURATION,
@@ -164,6 +171,7 @@ export interface ConsumerSettings extends QueueSettings, OriginOptions, Selectio
   readonly handlerFunction?: LambdaFunction
   readonly startFrom: string
   readonly compact: boolean
+  readonly hasRateLimit: boolean
   readonly inbox?: InboxSettings
   readonly hold?: HoldSettings
   readonly retry?: ConsumerRetrySettings
@@ -200,6 +208,7 @@ export function consumerSettings(
     customEventBus: props.customEventBus ?? props.outbox?.customEventBus,
     startFrom: props.startFrom ?? 'latest',
     compact: props.compact ?? props.outbox?.isCompact ?? false,
+    hasRateLimit: Boolean(props.rateLimit),
     sources: chooseSources(props, traits),
     eventTypes: props.events?.map((event) => (typeof event === 'string' ? event : event?.type)),
     allEvents: props.allEvents === true,
@@ -250,6 +259,7 @@ export function validateConsumer(
     ...validateCombination(props, settings),
     ...validateUserQueue(props),
     ...validateUserRule(props, settings),
+    ...validateRateLimit(consumer, { ...props, ...settings, inbox: settings.inbox }),
     ...validateShapes(props, settings),
     ...(settings.filter === undefined ? [] : validateFilter(settings.filter)),
     // Unresolved names are rejected too, because keys and permissions are built from the name.

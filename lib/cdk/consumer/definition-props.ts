@@ -10,6 +10,7 @@ import type {
 } from './consumer-props.js'
 import type { HoldProps } from './hold.js'
 import type { OwnInboxProps, SharedInboxProps } from './inbox.js'
+import type { RateLimit } from './rate-limit.js'
 import type { ConsumerRetryProps } from './retry.js'
 import type { FilterProps } from './rule.js'
 
@@ -62,6 +63,14 @@ export interface DefinedConsumerProps<Effects = ConsumerEffects, Order = Consume
    * @default false
    */
   readonly fifo?: UnlessWaiting<Order, boolean, false | 'an ordered consumer needs a standard queue'>
+  /**
+   * Makes each run of a handler wait for a turn of this limit, which other consumers can share. `batchSize` and
+   * `maxConcurrency` are lowered to fit the rate. A handler can then count on only half of the function's timeout.
+   * @default - no limit
+   */
+  readonly rateLimit?: [Effects] extends ['transaction']
+    ? "`rateLimit` needs effects: 'outside' or 'repeatable'"
+    : RateLimit
   /** Further conditions that events must match. @default - no filter */
   readonly filter?: UnlessWaiting<Order, FilterProps, 'an ordered consumer needs every event, so no `filter`'>
 }

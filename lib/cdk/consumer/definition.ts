@@ -132,7 +132,7 @@ const PROPS = [
   ...ORIGIN_PROPS,
   ...['handler', 'consumerName', 'inbox', 'retry', 'hold', 'fifo', 'filter', 'queue', 'rule', 'replays'],
   ...['startFrom', 'retention', 'visibilityTimeout', 'batchSize', 'maxBatchingWindow', 'maxConcurrency'],
-  ...['backlogAlarmAfter', 'encryptionKey', 'sources', 'compact'],
+  ...['backlogAlarmAfter', 'encryptionKey', 'sources', 'compact', 'rateLimit'],
 ]
 
 const NESTED_PROPS: Readonly<Record<string, readonly string[]>> = {

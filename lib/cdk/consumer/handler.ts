@@ -6,6 +6,7 @@ import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
 import { ENVIRONMENT } from '../../environment.js'
+import { NEEDS_RATE_LIMIT } from '../../rate-limit-variable.js'
 import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
 import { functionOf, lostMetricsWarnings } from '../function.js'
 import { variableIfItFits, variableWithin } from '../limits/variables.js'
@@ -133,6 +134,7 @@ interface HandlerOptions extends TriesOptions, Selection {
   readonly eventBus?: IEventBus
   readonly inbox?: InboxSettings
   readonly compact: boolean
+  readonly hasRateLimit: boolean
 }
 
 interface ConsumerResources extends IConstruct {
@@ -151,7 +153,7 @@ export function consumerEnvironment(
   final: () => TriesOptions,
   hasUserMapping: boolean,
 ): Record<string, string> {
-  const { name, definitionName, writesToInboxTable, inbox, hold, retry } = settings
+  const { name, definitionName, writesToInboxTable, inbox, hold, retry, hasRateLimit } = settings
   const { inboxTable, queue, deadLetterQueue, deadLetterBucket } = consumer
   return {
     [ENVIRONMENT.consumerName]: name,
@@ -180,7 +182,7 @@ export function consumerEnvironment(
       ? {}
       : {
           [ENVIRONMENT.retryGiveUpSeconds]: String(retry.giveUpAfter.toSeconds()),
-          [ENVIRONMENT.retryBaseSeconds]: String(retry.backoffBase.toSeconds()),
+          [ENVIRONMENT.retryBaseSeconds]: `${retry.backoffBase.toSeconds()}${hasRateLimit ? NEEDS_RATE_LIMIT : ''}`,
           [ENVIRONMENT.retryCapSeconds]: String(retry.backoffCap.toSeconds()),
           [ENVIRONMENT.consumerRetentionSeconds]: lazySecondsText(() => final().retention),
           [ENVIRONMENT.consumerMaxReceiveCount]: Lazy.uncachedString({

@@ -32,7 +32,7 @@ export const DEFAULT_CONSUMER_RECEIVE_COUNT = 5
  * The timeout that Lambda uses if a function sets none.
  * https://docs.aws.amazon.com/lambda/latest/dg/configuration-timeout.html
  */
-const LAMBDA_DEFAULT_TIMEOUT: Duration = Duration.seconds(3)
+export const LAMBDA_DEFAULT_TIMEOUT: Duration = Duration.seconds(3)
 
 export interface QueueSettings {
   readonly handlerTimeout: Duration

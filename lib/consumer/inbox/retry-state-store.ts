@@ -1,16 +1,13 @@
-import type { RetryState } from '../message/retry-schedule.js'
+import { RETRY_STATE_SECONDS, type RetryState, type RetryStore } from '../message/retry-schedule.js'
 import { type InboxAccess, putWithTtl } from './inbox-access.js'
 import { inboxKey } from './inbox-store.js'
-
-/** No message stays in SQS for longer. */
-const TTL_SECONDS = 14 * 24 * 60 * 60
 
 /**
  * Stores each message's retry state in the inbox's table. SQS's receive count cannot replace that state, because the count
  * also rises while a message only waits. A redriven event has a new message ID, and so starts with an empty state.
  * All methods throw the SDK's errors.
  */
-export class RetryStateStore {
+export class RetryStateStore implements RetryStore {
   readonly #access: InboxAccess
 
   constructor(access: InboxAccess) {
@@ -36,7 +33,7 @@ export class RetryStateStore {
       ...(copyDueAt && { obCopyDueAt: copyDueAt }),
       ...(lateTries && { obLateTries: lateTries }),
     }
-    return putWithTtl(this.#access, item, this.#access.clock.now() + TTL_SECONDS * 1000)
+    return putWithTtl(this.#access, item, this.#access.clock.now() + RETRY_STATE_SECONDS * 1000)
   }
 
   #key(messageId: string): Record<string, string> {

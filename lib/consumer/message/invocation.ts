@@ -94,6 +94,11 @@ export class Invocation implements InvocationContext {
     return within(this.timeForHandlers() / 2, work)
   }
 
+  /** Runs work that must leave a handler half of the function's timeout. @throws whatever the work throws, and OutOfTime */
+  inFirstHalf<Result>(work: Work<Result>): Promise<Result> {
+    return within(this.timeToHalfway(), work)
+  }
+
   /**
    * Runs work that may use the reserve.
    *
@@ -115,6 +120,11 @@ export class Invocation implements InvocationContext {
       () => true,
       () => false,
     )
+  }
+
+  /** The milliseconds until half of the function's timeout has passed. */
+  timeToHalfway(): number {
+    return this.getRemainingTimeInMillis() - this.#timeout / 2
   }
 
   /** The milliseconds until the reserve begins. */

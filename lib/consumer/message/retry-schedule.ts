@@ -28,10 +28,12 @@ const FAILING_SHARE = 0.5
 /** The same for a message that only had to wait. It gets longer, because nothing is known to be wrong with it. */
 const WAITING_SHARE = 0.9
 const MAX_JITTER_SECONDS = 15 * 60
+/** How late a message that has waited through an outage of its rate limit comes back, while it has receives to spare. */
+const MAX_TURN_WAIT_SECONDS = 15 * 60
 
 /** A message's failures and crashes so far. Times are milliseconds since the epoch. */
 export interface RetryState {
-  /** Only counted with `hold`. */
+  /** Only counted with `hold` or a rate limit. */
   readonly failures?: number
   readonly firstFailedAt?: number
   /** When the held copy may run again. Absent once the message itself has failed, because only the message retries then. */
@@ -39,6 +41,15 @@ export interface RetryState {
   /** The tries after `giveUpAfter` that have not ended, because the function crashed. */
   readonly lateTries?: number
 }
+
+/** Keeps each message's retry state. */
+export interface RetryStore {
+  read(messageId: string): Promise<RetryState>
+  write(messageId: string, state: RetryState): Promise<void>
+}
+
+/** No message stays in SQS for longer, so its state can expire then. */
+export const RETRY_STATE_SECONDS: number = 14 * 24 * 60 * 60
 
 /** Adds a failure, which also shows that the last try was no crash. */
 export function addFailure({ failures = 0, firstFailedAt }: RetryState, now: number): RetryState {
@@ -107,6 +118,19 @@ export function secondsLeftToTry(
   { secondsSinceFirstTry, secondsSinceSent }: Try,
 ): number {
   return Math.min(giveUpSeconds - secondsSinceFirstTry, retentionSeconds * FAILING_SHARE - secondsSinceSent)
+}
+
+/**
+ * Returns the seconds until a message that got no turn comes again. The wait grows with the message's age. Once half of
+ * its receives are used, the age doubles with each receive, so that the rest last for days.
+ */
+export function waitWithoutTurn(limits: QueueLimits, receipt: Receipt): number {
+  const { attempt, secondsSinceFirstReceive: age } = receipt
+  const wait =
+    attempt < limits.maxReceiveCount / 2
+      ? Math.min(age / 4, MAX_TURN_WAIT_SECONDS)
+      : Math.min(age, MAX_WAIT_SECONDS)
+  return Math.max(1, Math.ceil(Math.min(wait, secondsLeftToWait(limits, receipt))))
 }
 
 /** Whether SQS may move or delete a waiting message before the consumer sees it again. */

@@ -6,7 +6,7 @@ import { describeTry, type RetryState, type Try } from '../message/retry-schedul
 import type { ConsumedEvent } from '../message/subscription.js'
 
 export interface Failure {
-  /** `refused`: no handler can take the message. `notStarted`: there was too little time left. */
+  /** `refused`: no handler can take the message. `notStarted`: there was too little time left, or no turn. */
   readonly kind: 'refused' | 'notStarted' | 'failed'
   readonly error: unknown
   readonly event?: ConsumedEvent
@@ -28,7 +28,7 @@ export interface Attempt {
   /** What the log says about the message. */
   readonly about: About
   readonly current: Try
-  /** The stored retry state, if failures are counted there. Without `hold`, SQS's receive count is used instead. */
+  /** The stored retry state, if failures are counted there. Without `hold` or a rate limit, SQS's receive count is used instead. */
   readonly countedState?: RetryState
   /** Decided before the handler runs, so that the handler's `isLastTry` matches what a failure does. Only set with `retry`. */
   readonly isLastTry?: boolean

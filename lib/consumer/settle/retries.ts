@@ -9,12 +9,14 @@
 // After `giveUpAfter`, messages run one at a time, and a transactional inbox counts each try in advance. A message that
 // has crashed `MAX_LATE_CRASHES` of those tries becomes a dead letter without running.
 //
+// With a rate limit, a message that gets no turn is handed back, which is no try. So its failures are counted in its retry
+// state too, and its age proves no crash. Its late tries are counted only to find the message that blocks a FIFO group.
+//
 // In a FIFO queue, a message's "followers" are the later messages of its group in the batch. They wait with the message.
 
-import { isOutboxError } from '../../errors.js'
+import { isOutboxError, NoTurn } from '../../errors.js'
 import type { ConsumerReport } from '../consumer-report.js'
 import type { HeldCopy } from '../inbox/held-copies.js'
-import type { RetryStateStore } from '../inbox/retry-state-store.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import { PermanentError, reasonOf } from '../message/handler-errors.js'
 import type { Metadata } from '../message/message.js'
@@ -32,8 +34,10 @@ import {
   isLastTry,
   type RetrySchedule,
   type RetryState,
+  type RetryStore,
   retryWait,
   secondsLeftToTry,
+  waitWithoutTurn,
 } from '../message/retry-schedule.js'
 import type { Attempt, Disposition, Failure, Services } from './attempt.js'
 import type { QueueActions } from './queue-actions.js'
@@ -43,13 +47,13 @@ export interface Retry extends RetrySchedule {
   /** A function can have a second mapping. The schedule and the queue's URL don't apply to that mapping's messages. */
   readonly isOwnQueue: (queueArn: string) => boolean
   /** @default - each receive counts as a try, and a message that crashes the function uses up all its receives */
-  readonly stateStore?: RetryStateStore
+  readonly stateStore?: RetryStore
 }
 
 interface RetriesParts extends Services {
   readonly queueActions: QueueActions
-  /** True with `hold`, where most receives are only checks. */
-  readonly countsFailures: boolean
+  /** Why a receive may be no try. With either reason, failures are counted in the retry state. @default - each is a try */
+  readonly waitsFor?: 'gap' | 'turn'
   /** Whether the event's handler would run now. @default - always true */
   readonly isDue?: (metadata: Metadata) => Promise<boolean>
 }
@@ -64,6 +68,8 @@ export interface GroupContext {
 
 /** One crash proves little, because the process can die for other reasons. */
 const MAX_LATE_CRASHES = 5
+/** With a rate limit, the crashes that must come before `mustUnblockGroup` counts. */
+const MIN_BLOCKING_CRASHES = 2
 /** A FIFO batch has at most ten messages. Each of them may need a receive of its own. */
 const MAX_FOLLOWERS = 9
 /** More than half of the five tries that the construct allows by default. */
@@ -101,7 +107,7 @@ export class Retries {
   /** Adds the message's retry state to the attempt, and prepares for a crash. A first delivery costs no call. */
   async begin(attempt: Attempt, groupContext: GroupContext): Promise<Attempt> {
     const { state, problem } = await this.#prepareForCrash(attempt, groupContext)
-    const countedState = this.#parts.countsFailures ? state : undefined
+    const countedState = this.#parts.waitsFor && state
     const current = describeTry(
       attempt.current,
       countedState && { state: countedState, now: this.#parts.clock.now() },
@@ -118,15 +124,23 @@ export class Retries {
     { isFirst, finished, followers }: GroupContext,
   ): Promise<{ state?: RetryState; problem?: Failure }> {
     const { received, invocation, current, about } = attempt
-    const { report, random } = this.#parts
+    const { report, random, waitsFor } = this.#parts
     const { schedule } = this
     if (current.attempt === 1) return { state: schedule.stateStore && {} }
-    if (isFifo(received.record) && isFirst && mustUnblockGroup(schedule, current)) return failWithoutRunning()
-    if (!invocation.hasTimeForEvent()) return {}
-    const [isDue, state] = await this.#readInbox(attempt)
+    const takesTurns = waitsFor === 'turn'
+    const blocksGroup = isFifo(received.record) && isFirst && mustUnblockGroup(schedule, current)
+    if (blocksGroup && !takesTurns) return failWithoutRunning()
+    if (!invocation.hasTimeForEvent()) return takesTurns ? withoutTurn() : {}
+    const { isDue, state, error } = await this.#readState(attempt)
+    if (error !== undefined) {
+      // Without the state, the time that the message has waited would count towards `giveUpAfter`.
+      if (takesTurns) return withoutTurn(error)
+      report.unguarded(error, { messageId: about.messageId, metadata: about.metadata })
+    }
     if (!isDue) return { state }
-    const lateTries = (state?.lateTries ?? 0) + 1
-    if (lateTries > MAX_LATE_CRASHES) return failWithoutRunning()
+    const crashes = state?.lateTries ?? 0
+    if (takesTurns ? blocksGroup && crashes >= MIN_BLOCKING_CRASHES : crashes >= MAX_LATE_CRASHES)
+      return failWithoutRunning()
     report.tryingAgain(about)
     // The message stays hidden while the function can still run. The jitter separates the message from the rest of its batch.
     const toTimeout = invocation.getRemainingTimeInMillis() / 1000
@@ -141,26 +155,26 @@ export class Retries {
         await schedule.queue.prepareForCrash(plan, signal)
         finished.splice(0, plan.finished.length)
         if (state !== undefined && isPastDeadline(schedule, current))
-          await this.#saveState(received, { ...state, lateTries })
+          await this.#saveState(received, { ...state, lateTries: crashes + 1 })
       })
       .catch((error) => report.unguarded(error, about))
     return { state }
   }
 
   /** An early or duplicate event is not due, so no handler can crash. Its state is still read, in case the event is refused. */
-  async #readInbox({
+  async #readState({
     received: { record, message },
     invocation,
-  }: Attempt): Promise<[isDue: boolean, state?: RetryState]> {
-    const { isDue, report } = this.#parts
-    if (isDue === undefined || message === undefined) return [true]
+  }: Attempt): Promise<{ isDue: boolean; state?: RetryState; error?: unknown }> {
+    const { stateStore } = this.schedule
+    if (message === undefined || (this.#parts.isDue ?? stateStore) === undefined) return { isDue: true }
     try {
-      return await invocation.beforeEvent(() =>
-        Promise.all([isDue(message.metadata), this.schedule.stateStore?.read(record.messageId)]),
+      const [isDue = true, state] = await invocation.beforeEvent(() =>
+        Promise.all([this.#parts.isDue?.(message.metadata), stateStore?.read(record.messageId)]),
       )
+      return { isDue, state }
     } catch (error) {
-      report.unguarded(error, { messageId: record.messageId, metadata: message.metadata })
-      return [true]
+      return { isDue: true, error }
     }
   }
 
@@ -173,6 +187,8 @@ export class Retries {
     const { report, random, queueActions } = this.#parts
     const { kind, error, event } = failure
     let { current } = attempt
+    if (kind === 'notStarted' && this.#parts.waitsFor === 'turn' && !isLastReceive(this.schedule, current))
+      return this.#handBack(attempt, error, followers)
     let next = decideNextTry(this.schedule, attempt, failure, random)
     const failures = attempt.countedState && kind !== 'notStarted' ? current.number : undefined
     const about = { ...attempt.about, event, failures, isLastTry: next === 'never' }
@@ -201,7 +217,27 @@ export class Retries {
     return 'waits'
   }
 
-  /** Returns false if the inbox could not store the count. */
+  /** Postpones a message that got no turn, without counting a failure. */
+  async #handBack(
+    attempt: Attempt,
+    error: unknown,
+    followers: readonly ReceivedMessage[],
+  ): Promise<Disposition> {
+    const { received, invocation, current, about, countedState } = attempt
+    const { report, queueActions } = this.#parts
+    report.noTurn(error instanceof NoTurn ? error.cause : undefined, about)
+    await queueActions
+      .postpone(attempt, waitWithoutTurn(this.schedule, current), followers)
+      .catch((sqsError) => report.queueFailed(sqsError, about))
+    // `begin` has counted a late try in advance, but this was no crash.
+    if (countedState !== undefined && isPastDeadline(this.schedule, current))
+      await invocation
+        .beforeResponse(() => this.#saveState(received, { ...countedState, lateTries: undefined }))
+        .catch((storeError) => report.rateLimitFailed(storeError, about))
+    return 'waits'
+  }
+
+  /** Returns false if the count could not be stored. */
   async #recordFailure({ received, invocation, about, countedState = {} }: Attempt): Promise<boolean> {
     try {
       await invocation.beforeResponse(() =>
@@ -264,7 +300,8 @@ function decideNextTry(
 
 /**
  * Whether the first message of a FIFO group must become a dead letter without another try. Its followers are received
- * with it, so SQS would move them all. The construct allows so many receives that only crashes lead here.
+ * with it, so SQS would move them all. The construct allows so many receives that only crashes lead here, or
+ * the waits for a rate limit.
  *
  * This is true at one receive count only. At a higher count, the first message may be a follower that has not run yet.
  */
@@ -275,6 +312,12 @@ function mustUnblockGroup(retry: RetrySchedule, receipt: Receipt): boolean {
 /** Whether a redelivered message has passed `giveUpAfter`, or its share of the queue's retention. */
 function isPastDeadline(retry: RetrySchedule, receipt: Receipt): boolean {
   return receipt.attempt > 1 && secondsLeftToTry(retry, describeTry(receipt)) <= 0
+}
+
+function withoutTurn(cause?: unknown): { problem: Failure } {
+  return {
+    problem: { kind: 'notStarted', error: new NoTurn('The event could not wait for a turn', { cause }) },
+  }
 }
 
 function failWithoutRunning(): { problem: Failure } {

@@ -10,6 +10,7 @@ import {
   type KeyNames,
 } from '../../environment.js'
 import { invalidOption, OutboxError, quoteSetting } from '../../errors.js'
+import { NEEDS_RATE_LIMIT } from '../../rate-limit-variable.js'
 import type { InboxTable } from '../inbox/inbox-store.js'
 import type { QueueUrls } from '../message/consumer-queue.js'
 import type { RetrySchedule } from '../message/retry-schedule.js'
@@ -102,7 +103,7 @@ export function retrySettings(
 ): (RetrySchedule & QueueUrls & { readonly queueArn: string }) | undefined {
   if (environment[ENVIRONMENT.retryGiveUpSeconds] === undefined) return undefined
   const read = (variable: string, pattern: RegExp, rule: string): string => {
-    const value = environment[variable] ?? ''
+    const value = environment[variable]?.replace(NEEDS_RATE_LIMIT, '') ?? ''
     if (pattern.test(value)) return value
     throw invalidOption(
       variable,

@@ -1,0 +1,37 @@
+// What a `RateLimit` tells the functions of its consumers. The construct writes it, and the library reads it.
+
+import { ENVIRONMENT } from './environment.js'
+import { invalidOption } from './errors.js'
+
+/** The name of the partition key of the limit's table. */
+export const RATE_LIMIT_KEY = 'pk'
+
+/**
+ * Follows the number in the variable of `retry.backoffBase`. An earlier release would ignore the limit. It reads that
+ * variable when it starts, so it refuses to start instead, and prints this text.
+ */
+export const NEEDS_RATE_LIMIT = ' (the rateLimit needs a bundle with serverless-outbox 0.13.0 or later)'
+
+export interface RateLimitSettings {
+  readonly tableName: string
+  /** The milliseconds between two turns. */
+  readonly interval: number
+  /** For how many milliseconds after its time a turn may still be used. */
+  readonly maxDelay: number
+}
+
+export function rateLimitText({ tableName, interval, maxDelay }: RateLimitSettings): string {
+  return `${tableName} ${interval} ${maxDelay}`
+}
+
+/** Returns undefined unless the construct has a `rateLimit`. @throws OutboxError INVALID_CONFIGURATION naming the variable */
+export function parseRateLimit(
+  environment: Readonly<Record<string, string | undefined>>,
+): RateLimitSettings | undefined {
+  const value = environment[ENVIRONMENT.rateLimit]
+  if (value === undefined) return undefined
+  const [, tableName, interval, maxDelay] = /^(\S+) (\d+(?:\.\d+)?) (\d+)$/.exec(value) ?? []
+  if (tableName === undefined || Number(interval) === 0)
+    throw invalidOption(ENVIRONMENT.rateLimit, "be as the construct's `rateLimit` prop sets it", value)
+  return { tableName, interval: Number(interval), maxDelay: Number(maxDelay) }
+}
