@@ -38,6 +38,20 @@ export const CONSUMER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/consumer/settle/retry.unit.test.ts',
   },
   {
+    without: 'the condition that keeps a first turn from overwriting booked ones',
+    file: 'lib/consumer/rate-limit/turns.ts',
+    text: 'OR nextAt < :now',
+    instead: 'OR nextAt <> :now',
+    killedBy: 'test/consumer/rate-limit/turns.int.test.ts',
+  },
+  {
+    without: 'handing back an event whose retry state its rate limit cannot read',
+    file: 'lib/consumer/settle/retries.ts',
+    text: 'if (takesTurns) return withoutTurn(error)',
+    instead: '',
+    killedBy: 'test/consumer/rate-limit/retries.unit.test.ts',
+  },
+  {
     without: 'stopping a FIFO group behind a message that waits',
     file: 'lib/consumer/consumer.ts',
     text: "if (result.disposition === 'waits') return summarizeGroup(results, followers)",

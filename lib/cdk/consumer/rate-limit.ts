@@ -10,7 +10,6 @@ import type { IFunction, Function as LambdaFunction } from 'aws-cdk-lib/aws-lamb
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
 import { DEFAULT_TTL_ATTRIBUTE, ENVIRONMENT } from '../../environment.js'
-import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../../limits.js'
 import { RATE_LIMIT_KEY, rateLimitText } from '../../rate-limit-variable.js'
 import type { CustomEventBusAttributes } from '../custom-bus.js'
 import { MIN_MAPPING_CONCURRENCY } from '../queue.js'
@@ -48,6 +47,8 @@ const BOOKED_SECONDS = 6
 const BOOKED_SHARE = 0.4
 /** The default of the option `concurrency`, so that all events of a batch wait side by side. */
 const MAX_BATCH_SIZE = 10
+/** The longest timeout that any function can have. */
+const MAX_TIMEOUT_SECONDS = 900
 
 type MappingSizes = Pick<QueueSettings, 'batchSize' | 'maxConcurrency'>
 
@@ -144,8 +145,8 @@ export class RateLimit extends Construct {
     if (timeoutOf(fn) >= needed) return []
     const users = count === 1 ? 'one consumer uses' : `${count} consumers share`
     const fix =
-      needed > LAMBDA_MAX_TIMEOUT_SECONDS
-        ? `Lambda allows only ${LAMBDA_MAX_TIMEOUT_SECONDS} seconds, so use ${count === 1 ? '' : 'fewer consumers or '}a higher rate.`
+      needed > MAX_TIMEOUT_SECONDS
+        ? `Lambda allows only ${MAX_TIMEOUT_SECONDS} seconds, so use ${count === 1 ? '' : 'fewer consumers or '}a higher rate.`
         : 'Raise its `timeout`.'
     return [
       `Expected ${about} to have a timeout of at least ${needed} seconds, got ${timeoutOf(fn)}: it waits for its turn at ` +

@@ -1,0 +1,236 @@
+// Runs the real consumer, with the sizes and variables that the construct gives it, against models of SQS, Lambda and the
+// limit's table. Time is exact, because only fake timers move it.
+
+import type { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { App, Duration, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { EventBus } from 'aws-cdk-lib/aws-events'
+import { OutboxConsumer, RateLimit } from 'serverless-outbox/cdk'
+import { vi } from 'vitest'
+import { Consumer } from '../../../lib/consumer/consumer.js'
+import { basicParts } from '../../../lib/consumer/consumer-handler.js'
+import { ConsumerReport } from '../../../lib/consumer/consumer-report.js'
+import { LimitedRetryStore } from '../../../lib/consumer/rate-limit/limited-retry-store.js'
+import { Turns } from '../../../lib/consumer/rate-limit/turns.js'
+import { definitionSettings } from '../../../lib/consumer/setup/definition-settings.js'
+import { retrySettings } from '../../../lib/consumer/setup/read-environment.js'
+import { type ConsumedEvent, defineConsumer, deliveryOf } from '../../../lib/index.js'
+import { parseRateLimit } from '../../../lib/rate-limit-variable.js'
+import { silentTelemetry } from '../../../lib/telemetry/sink.js'
+import { eventBridgeEvent } from '../../../lib/testing/index.js'
+import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { anythingGoes } from '../../support/events.js'
+import { START } from '../../support/fake-clock.js'
+import { ModelledQueue } from './modelled-queue.js'
+import { ModelledTable } from './modelled-table.js'
+
+/** Times are seconds from the start, unless they are latencies, which are milliseconds. */
+export interface Scenario {
+  readonly rate: readonly [events: number, perSeconds: number]
+  /** For each consumer, how many events it has at the start. */
+  readonly backlogs: readonly number[]
+  readonly timeout?: number
+  readonly latency?: number
+  readonly giveUpAfter?: number
+  /** Makes the queues FIFO, and spreads each backlog over this many groups. */
+  readonly groups?: number
+  /** When the last consumer gets the event `urgent`. */
+  readonly urgentAt?: number
+  readonly tableOutage?: readonly [from: number, to: number]
+  /** The shares of the table's responses that are lost or late, and of the invocations that crash. */
+  readonly faults?: { readonly lost: number; readonly late: number; readonly crashes: number }
+  /** What a handler's try does, if it does not succeed. */
+  readonly outcome?: (start: Start) => 'fails' | 'crashes' | false
+  readonly seed?: number
+}
+
+/** One start of a handler. An event's ID is its consumer's index and its own, as in `0-17`. */
+export interface Start {
+  readonly id: string
+  /** When its call reaches the provider, which takes up to 20 ms. */
+  readonly at: number
+  /** From 1. */
+  readonly number: number
+  readonly isLastTry: boolean | undefined
+}
+
+const definition = defineConsumer('Mail', { events: [anythingGoes], effects: 'repeatable' })
+const sleep = (milliseconds: number) => new Promise<void>((done) => setTimeout(done, milliseconds))
+const never = () => new Promise<never>(() => undefined)
+const clock = { now: () => Date.now(), sleep }
+const secondsSoFar = () => (Date.now() - START) / 1000
+
+/** The consumers of a scenario are all alike, so this returns what the first one gets. */
+function deploy({ rate: [events, per], backlogs, timeout = 30, giveUpAfter, groups }: Scenario) {
+  const stack = new Stack(new App({ context: { 'aws:cdk:disable-asset-staging': true } }))
+  const rateLimit = new RateLimit(stack, 'Limit', { events, per: Duration.seconds(per) })
+  const eventBus = new EventBus(stack, 'Bus')
+  for (const index of backlogs.keys())
+    new OutboxConsumer(stack, `C${index}`, definition, {
+      ...{
+        eventBus,
+        rateLimit,
+        source: 'shop',
+        monitoring: false,
+        compact: true,
+        fifo: groups !== undefined,
+      },
+      consumerName: `C${index}`,
+      handler: handlerFunction(stack, `F${index}`, { timeout: Duration.seconds(timeout) }),
+      retry: giveUpAfter === undefined ? undefined : { giveUpAfter: Duration.seconds(giveUpAfter) },
+    })
+  const resources = Object.entries<{ Properties: never }>(Template.fromStack(stack).toJSON()['Resources'])
+  const find = (id: RegExp) => resources.find(([name]) => id.test(name))?.[1].Properties
+  const textOf = (value: unknown): string =>
+    typeof value === 'string' ? value : (value['Fn::Join']?.[1].map(textOf).join('') ?? 'name')
+  const variables = Object.entries(find(/^F0[\dA-F]{8}$/).Environment.Variables)
+  const { BatchSize, ScalingConfig } = find(/^C0Mapping/)
+  const { VisibilityTimeout, RedrivePolicy } = find(/^C0Queue[\dA-F]{8}$/)
+  return {
+    environment: Object.fromEntries(variables.map(([name, value]) => [name, textOf(value)])),
+    batchSize: BatchSize,
+    invocations: ScalingConfig.MaximumConcurrency,
+    queue: {
+      arn: groups === undefined ? 'queue' : 'queue.fifo',
+      visibilitySeconds: VisibilityTimeout,
+      maxReceiveCount: RedrivePolicy.maxReceiveCount,
+    },
+  }
+}
+
+/** Runs until every queue is empty. */
+export async function simulate(scenario: Scenario) {
+  const { backlogs, timeout = 30, latency = 200, groups, urgentAt, outcome, seed = 1 } = scenario
+  const { tableOutage: [downFrom, downTo] = [0, 0], faults = { lost: 0, late: 0, crashes: 0 } } = scenario
+  const deployed = deploy(scenario)
+  const random = seededRandom(seed)
+  const table = new ModelledTable()
+  const queues = backlogs.map(() => new ModelledQueue(deployed.queue))
+  const starts: Start[] = []
+  const tries = new Map<string, number>()
+  const seen = { handled: [] as string[], errors: [] as string[], retryReports: 0 }
+
+  async function callTable({ input }: { input: object }): Promise<object> {
+    await sleep(2 + 4 * random())
+    try {
+      if (secondsSoFar() >= downFrom && secondsSoFar() < downTo) throw new Error('The table is down')
+      const answer = table.answer(input)
+      if (random() < faults.lost) throw new Error('The response was lost')
+      return answer
+    } finally {
+      await sleep(random() < faults.late ? 2_000 * random() : 2 + 4 * random())
+    }
+  }
+
+  /** An execution environment. After its crash, its code has no effect any more. */
+  function startEnvironment(queue: ModelledQueue) {
+    let crash = () => {}
+    let hasCrashed = false
+    const crashed = new Promise<undefined>((resolve) => {
+      crash = () => {
+        hasCrashed = true
+        resolve(undefined)
+      }
+    })
+    const whileAlive =
+      (call: (...args: never[]) => Promise<unknown>) =>
+      (...args: never[]) =>
+        hasCrashed ? never() : call(...args)
+    async function handle(event: ConsumedEvent): Promise<void> {
+      const id = String(event.data)
+      const number = (tries.get(id) ?? 0) + 1
+      const start = {
+        id,
+        number,
+        at: secondsSoFar() + 0.02 * random(),
+        isLastTry: deliveryOf(event).isLastTry,
+      }
+      tries.set(id, number)
+      starts.push(start)
+      await sleep(latency)
+      const problem = outcome?.(start)
+      if (problem === 'crashes') crash()
+      if (hasCrashed) await never()
+      if (problem === 'fails') throw new Error('The provider is down')
+      seen.handled.push(id)
+    }
+    const limit = parseRateLimit(deployed.environment)
+    const client = { send: whileAlive(callTable) } as DynamoDBClient
+    const report = new ConsumerReport(
+      silentTelemetry,
+      (error) => !hasCrashed && seen.errors.push(String(error)),
+    )
+    report.retrying = () => void seen.retryReports++
+    const { postpone, prepareForCrash, sendDeadLetter } = queue
+    const consumer = new Consumer({
+      ...basicParts(
+        definitionSettings(definition, { AnythingGoes: whileAlive(handle) }, { clock, random }, {}),
+      ),
+      report,
+      turns: new Turns(client, limit, clock),
+      retry: {
+        ...retrySettings(deployed.environment),
+        stateStore: new LimitedRetryStore(client, limit.tableName, clock),
+        isOwnQueue: () => true,
+        queue: {
+          postpone: whileAlive(postpone),
+          prepareForCrash: whileAlive(prepareForCrash),
+          sendDeadLetter: whileAlive(sendDeadLetter),
+        },
+      },
+    })
+    return { consumer, crash, crashed }
+  }
+
+  async function poll(queue: ModelledQueue): Promise<never> {
+    let environment = startEnvironment(queue)
+    for (;;) {
+      const Records = await queue.receive(deployed.batchSize)
+      await sleep(30)
+      const end = Date.now() + timeout * 1000
+      const crashTimer =
+        random() < faults.crashes ? setTimeout(environment.crash, 3_000 * random()) : undefined
+      const handling = environment.consumer.handle(
+        { Records },
+        { getRemainingTimeInMillis: () => end - Date.now() },
+      )
+      const response = await Promise.race([handling, environment.crashed])
+      clearTimeout(crashTimer)
+      if (response === undefined) environment = startEnvironment(queue)
+      const failed = response?.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier)
+      queue.delete(Records.map(({ messageId }) => messageId).filter((id) => failed && !failed.includes(id)))
+    }
+  }
+
+  function send(queue: ModelledQueue | undefined, id: string, aggregateId: string): void {
+    queue?.send(
+      id,
+      JSON.stringify(eventBridgeEvent(anythingGoes.create({ aggregateId, data: id }))),
+      aggregateId,
+    )
+  }
+
+  vi.useFakeTimers({ now: START, toFake: ['setTimeout', 'clearTimeout', 'Date'] })
+  try {
+    for (const [consumer, count] of backlogs.entries())
+      for (let index = 0; index < count; index += 1)
+        send(queues[consumer], `${consumer}-${index}`, `${index % (groups ?? count)}`)
+    if (urgentAt !== undefined) setTimeout(() => send(queues.at(-1), 'urgent', 'urgent'), urgentAt * 1000)
+    const polling = Promise.all(
+      queues.flatMap((queue) => Array.from({ length: deployed.invocations }, () => poll(queue))),
+    )
+    while (queues.some(({ size }) => size > 0))
+      await Promise.race([polling, vi.advanceTimersByTimeAsync(10_000)])
+    return {
+      ...seen,
+      starts,
+      seconds: secondsSoFar(),
+      deadLetters: Object.fromEntries(queues.flatMap(({ deadLetters }) => [...deadLetters])),
+      mostReceives: Math.max(...queues.map(({ mostReceives }) => mostReceives)),
+      maxReceiveCount: deployed.queue.maxReceiveCount,
+    }
+  } finally {
+    vi.useRealTimers()
+  }
+}
