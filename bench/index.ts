@@ -16,6 +16,7 @@ import { hotItem } from './hot-item.js'
 import { idempotency } from './idempotency.js'
 import { PRICES_READ } from './money/prices.js'
 import { money } from './money.js'
+import { rateLimit } from './rate-limit.js'
 import { backlog, relay } from './relay.js'
 import type { BenchRun, Figure } from './shared/benchmark.js'
 import { Bundler } from './shared/function-process.js'
@@ -43,6 +44,7 @@ const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[
   delay,
   drain,
   hold,
+  'rate-limit': rateLimit,
   'dead-letters': deadLetters,
   verify,
 }
