@@ -11,6 +11,7 @@ import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
 import { PURGE_METRIC } from './purge.js'
+import { CONSUMER_RATE_LIMIT } from './rate-limit.js'
 import { TRANSACTION_READS } from './reads.js'
 import { RECOVERY_CHECKS } from './recovery.js'
 import { REDEPLOYMENT_CHECKS } from './redeployment.js'
@@ -25,6 +26,7 @@ export const CHECKS: readonly Check[] = [
   ...TABLE_CHECKS,
   ...DELIVERY_CHECKS,
   ...CONSUMER_CHECKS,
+  CONSUMER_RATE_LIMIT,
   ...RETRY_CHECKS,
   ...STREAM_CHECKS,
   ...OUTAGE_CHECKS,

@@ -16,8 +16,14 @@ export interface ProbeApi {
 /** The source of every outbox in the stack. */
 export const SOURCE = 'acceptance'
 
-/** Each kind of aggregate has one event type of the same name, and its own consumer. */
-export type AggregateType = 'Standard' | 'Fifo'
+/** Each kind of aggregate has one event type of the same name, and its own consumers. */
+export type AggregateType = 'Standard' | 'Fifo' | 'Limited'
+
+/** The consumers of `Limited`, which share a rate limit of `STARTS_PER_SECOND`. */
+export const LIMITED_CONSUMERS: readonly string[] = ['Bulk', 'Urgent']
+export const STARTS_PER_SECOND = 2
+/** Each of those consumers records the effects of all aggregates under this ID. */
+export const STARTS_ID = 'starts'
 
 /** A consumer's handler fails for an event with this text, and asks to wait for `GIVE_UP_SECONDS`. */
 export const FAILING_TEXT = 'fail'

@@ -1,4 +1,4 @@
-import { type DynamoDBDocumentClient, PutCommand } from '@aws-sdk/lib-dynamodb'
+import { type DynamoDBDocumentClient, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { createConsumer } from '../../../lib/consumer/create-consumer.js'
 import { RetryLaterError } from '../../../lib/consumer/message/handler-errors.js'
@@ -18,9 +18,11 @@ import {
   FAILING_TEXT,
   GIVE_UP_SECONDS,
   itemKey,
+  LIMITED_CONSUMERS,
   type PlannedTransaction,
   RECEIPT_ATTRIBUTE,
   SOURCE,
+  STARTS_ID,
 } from './protocol.js'
 
 // A small service that writes and consumes events the way a user's service would.
@@ -32,6 +34,7 @@ const schema: StandardSchemaV1 = {
 const DEFINITIONS = {
   Standard: defineEvent('Standard', { version: 1, aggregateType: 'Standard', schema }),
   Fifo: defineEvent('Fifo', { version: 1, aggregateType: 'Fifo', schema }),
+  Limited: defineEvent('Limited', { version: 1, aggregateType: 'Limited', schema }),
 }
 
 type RecordingConsumer = ConsumerDefinition<ConsumedDefinition, 'transaction'>
@@ -46,6 +49,11 @@ export const CONSUMERS: Readonly<Record<'ordered' | 'standard' | 'fifo' | 'verif
   fifo: recording('Fifo', 'Fifo'),
   verified: recording('Verified', 'Fifo'),
 }
+
+/** The consumers that share a rate limit. Their handler records when it started. */
+export const LIMITED: readonly ConsumerDefinition<ConsumedDefinition, 'outside'>[] = LIMITED_CONSUMERS.map(
+  (name) => defineConsumer(name, { events: [DEFINITIONS.Limited], effects: 'outside' }),
+)
 
 /** No event of its type is ever sent, so its handler never runs. */
 export const DISCONNECTED: ConsumerDefinition = defineConsumer('Disconnected', {
@@ -99,6 +107,13 @@ export type QueueHandler = (batch: QueueBatch, context: InvocationContext) => Pr
 
 /** Creates the consumer that this function's construct was given. */
 export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler {
+  const TableName = process.env[ENVIRONMENT.inboxTableName]
+  const limited = LIMITED.find(({ name }) => name === process.env[ENVIRONMENT.consumerName])
+  if (limited !== undefined)
+    return createConsumer(limited, {
+      Limited: ({ eventId }: ConsumedEvent) =>
+        client.send(new UpdateCommand({ TableName, ...appendEffect(STARTS_ID, eventId) })),
+    })
   const isOrdered = process.env[ENVIRONMENT.holdDeadlineSeconds] !== undefined
   const definition = Object.values(CONSUMERS).find(
     ({ name, order }) =>
@@ -107,7 +122,6 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
   if (definition === undefined) throw new TypeError('This probe is not one of the recording consumers.')
   const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, recordEffect]))
   const consume = createConsumer(definition, handlers, { client })
-  const TableName = process.env[ENVIRONMENT.inboxTableName]
   return async (batch, context) => {
     const response = await consume(batch, context)
     const failed = response.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier)
@@ -122,11 +136,15 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
 function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction): void {
   if ((data as { readonly text?: string }).text === FAILING_TEXT)
     throw new RetryLaterError('Failing', { seconds: GIVE_UP_SECONDS })
+  tx.update(appendEffect(aggregateId, eventId))
+}
+
+function appendEffect(id: string, eventId: string): Parameters<Transaction['update']>[0] {
   const effect: Effect = { eventId, at: Date.now() }
-  tx.update({
-    Key: itemKey('EFFECTS', aggregateId),
+  return {
+    Key: itemKey('EFFECTS', id),
     UpdateExpression: 'SET #effects = list_append(if_not_exists(#effects, :none), :effect)',
     ExpressionAttributeNames: { '#effects': 'effects' },
     ExpressionAttributeValues: { ':none': [], ':effect': [effect] },
-  })
+  }
 }
