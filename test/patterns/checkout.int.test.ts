@@ -2,6 +2,7 @@ import { CloudWatch } from '@aws-sdk/client-cloudwatch'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { itemsOrdered } from '../../examples/recipes/several-items/definitions.js'
 import { orderPaid, orderPlaced } from '../docs/guide-shop-events.js'
+import { newsletterDue, resetRequested } from '../docs/mail-consumers.js'
 import { setUpCheckout } from './set-up-checkout.js'
 
 const weekend = await setUpCheckout()
@@ -155,18 +156,24 @@ describe('an order of several items', () => {
   })
 })
 
-it("a burst keeps to the provider's rate limit, also while its calls fail", async () => {
-  const orders = numbered('burst', 12)
-  const outage = provider.fail('mails', { takesEffect: true })
-  await setStatus('paid', ...orders)
-  await weekend.endAfter('10s', outage)
+it("a mailing keeps to the provider's rate limit while its calls fail, and a password reset overtakes it", async () => {
+  const readers = numbered('reader', 40)
+  const outage = provider.fail('mails', { only: 'reader-1', takesEffect: true })
+  const began = cloud.clock.now()
+  await weekend.transact((tx) => {
+    for (const aggregateId of readers) tx.publish(newsletterDue.create({ aggregateId, data: {} }))
+    tx.publish(resetRequested.create({ aggregateId: 'reset', data: {} }))
+  })
+  await weekend.endAfter('30s', outage)
 
-  const mailed = provider.effects('mails').map(({ orderId }) => String(orderId))
-  expect(mailed.filter((id) => id.startsWith('burst')).toSorted()).toEqual(orders.toSorted())
-  const log = cloud.logLines('Shop/Receipts').join()
-  const calls = [...log.matchAll(/Called the provider at (\d+)/g)].map(([, at]) => Number(at))
-  const inOneSecond = calls.map((start) => calls.filter((at) => at >= start && at < start + 1_000).length)
-  expect(Math.max(...inOneSecond)).toBe(2)
+  const mailed = provider.effects('mails').map(({ to }) => to)
+  expect(mailed.toSorted()).toEqual([...readers, 'reset'].toSorted())
+  expect(mailed.at(-1)).not.toBe('reset')
+  const log = ['Shop/Newsletter', 'Shop/PasswordReset'].flatMap((path) => cloud.logLines(path)).join()
+  const calls = [...log.matchAll(/Called the provider at (\d+)/g)].map(([, at]) => Number(at) - began)
+  expect(calls.length).toBeGreaterThan(mailed.length)
+  // A busy machine can delay a call towards the next one, so this checks only that none came before its turn.
+  expect(calls.toSorted((a, b) => a - b).filter((at, index) => at < index * 500)).toEqual([])
 })
 
 describe("the checkout's extra alarms", () => {

@@ -1,20 +1,23 @@
 import { type App, Duration, Stack } from 'aws-cdk-lib'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer } from 'serverless-outbox'
+import { RateLimit } from 'serverless-outbox/cdk'
 import { stockReserved } from '../../examples/recipes/checkout/events.js'
 import { addCheckoutStacks } from '../../examples/recipes/checkout/services.js'
 import { recipeFunction } from '../../examples/recipes/recipe-function.js'
 import { addWarehouse } from '../../examples/recipes/several-items/add-warehouse.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { books, orderPaid, orderPlaced } from '../docs/guide-shop-events.js'
+import { newsletter, passwordReset } from '../docs/mail-consumers.js'
 import { runSample, sampleWith } from '../docs/stack-samples.js'
 import { type BadWeekend, setUpBadWeekend } from './bad-weekend.js'
 import { addGuideStack, pageFunction } from './guide-stack.js'
 
 const CONSUMERS = 'docs/consumers.md'
 const ORDERING = 'docs/ordering.md'
+const RATE_LIMITS = 'docs/rate-limits.md'
 
-/** The checkout app, and the guide's stack with the samples of the pages on consumers, ordering and several items. */
+/** The checkout app, and the guide's stack with the samples of the pages on consumers, ordering, rate limits and several items. */
 export function setUpCheckout(): Promise<BadWeekend> {
   return setUpBadWeekend((app, providerUrl) => {
     addLoopingCheckout(app)
@@ -56,7 +59,6 @@ function addSamples(app: App, providerUrl: string): void {
   addWarehouse(outbox, recipeFunction(stack, 'Warehouse', 'several-items/reserve.ts'), table)
 
   const takenForGranted = `
-    import { setTimeout } from 'node:timers/promises'
     import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
     import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
     import { createConsumer, defineConsumer } from 'serverless-outbox'
@@ -67,7 +69,6 @@ function addSamples(app: App, providerUrl: string): void {
       await response.text()
       if (!response.ok) throw new Error('The provider answered ' + response.status)
     }
-    const sendReceipt = (orderId, { idempotencyKey }) => post('mails', { orderId }, { 'Idempotency-Key': idempotencyKey })
     const setStatusInCrm = (orderId, status) => post('statuses', { orderId, status })
   `
   const functionOf = (id: string, page: string, exported: string): unknown =>
@@ -78,10 +79,22 @@ function addSamples(app: App, providerUrl: string): void {
     crm: defineConsumer('Crm', { events: [orderPlaced, orderPaid], effects: 'outside' }),
     crmFunction: functionOf('Crm', ORDERING, 'crmHandler'),
   })
-  runSample(stack, sampleWith(CONSUMERS, 'receiptFunction'), {
+  const mailer = (id: string, definition: string): unknown =>
+    pageFunction(
+      stack,
+      id,
+      `${takenForGranted}
+      import { ${definition} as definition } from '../docs/mail-consumers.js'
+      const send = ({ aggregateId, eventId }) => post('mails', { to: aggregateId }, { 'Idempotency-Key': eventId })
+      export const handler = createConsumer(definition, { [definition.events[0].type]: send })`,
+    )
+  runSample(stack, sampleWith(RATE_LIMITS, 'new RateLimit'), {
+    RateLimit,
     outbox,
-    receipts: defineConsumer('Receipts', { events: [orderPaid], effects: 'outside' }),
-    receiptFunction: functionOf('Receipts', CONSUMERS, 'receiptHandler'),
+    newsletter,
+    passwordReset,
+    newsletterFunction: mailer('Newsletter', 'newsletter'),
+    resetFunction: mailer('PasswordReset', 'passwordReset'),
   })
   runSample(stack, sampleWith(CONSUMERS, 'booksFunction'), {
     outbox,

@@ -18,8 +18,6 @@ export const invoiceIssued = defineEvent('InvoiceIssued', {
 export declare const auditFunction: LambdaFunction
 export declare const booksFunction: LambdaFunction
 export declare const bookings: TableV2
-export declare const receiptFunction: LambdaFunction
 export declare const shippingFunction: LambdaFunction
 export declare const shippingTable: TableV2
 export declare const outbox: TransactionalOutbox
-export declare function sendReceipt(orderId: string, options: { idempotencyKey: string }): Promise<void>
