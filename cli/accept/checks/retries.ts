@@ -59,7 +59,7 @@ function attribute(letter: Message | undefined, name: string): string | undefine
  * The dead letter shows what happened. If the poller ended the wait early, it has more attempts. If the poller restored
  * the queue's timeout, it died late. If the first-receive time moved, the consumer used up all its tries.
  */
-function backoffCheck(id: string, consumer: AggregateType, queue: string): Check {
+function backoffCheck(id: string, consumer: keyof typeof FAILURES, queue: string): Check {
   return {
     id,
     kind: 'requirement',

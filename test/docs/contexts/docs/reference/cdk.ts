@@ -2,8 +2,9 @@ import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Topic } from 'aws-cdk-lib/aws-sns'
 
+export { Duration } from 'aws-cdk-lib'
 export { EventBus } from 'aws-cdk-lib/aws-events'
-export { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
+export { OutboxConsumer, RateLimit, TransactionalOutbox } from 'serverless-outbox/cdk'
 export { shipping } from './serverless-outbox.js'
 
 export declare const topic: Topic
