@@ -5,6 +5,7 @@ import type { Topic } from 'aws-cdk-lib/aws-sns'
 export { Duration } from 'aws-cdk-lib'
 export { EventBus } from 'aws-cdk-lib/aws-events'
 export { OutboxConsumer, RateLimit, TransactionalOutbox } from 'serverless-outbox/cdk'
+export { newsletter, newsletterFunction } from '../rate-limits.js'
 export { shipping } from './serverless-outbox.js'
 
 export declare const topic: Topic
