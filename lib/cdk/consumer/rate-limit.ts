@@ -62,7 +62,7 @@ type MappingSizes = Pick<QueueSettings, 'batchSize' | 'maxConcurrency'>
  * @example
  * ```ts
  * const provider = new RateLimit(this, 'MailProvider', { events: 2, per: Duration.seconds(1) })
- * outbox.addConsumer(shipping, { handler: shippingFunction, rateLimit: provider })
+ * outbox.addConsumer(newsletter, { handler: newsletterFunction, rateLimit: provider })
  * ```
  */
 export class RateLimit extends Construct {
