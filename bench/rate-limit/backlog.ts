@@ -8,6 +8,7 @@ import type { Clock } from '../../lib/util/clock.js'
 import { LambdaClock, WHOLE_PROCESSOR } from '../drain/lambda-clock.js'
 import { counted } from '../handlers/counter.js'
 import { type Deployment, mailer, RESOURCE } from './deployment.js'
+import { TurnsItem } from './turns-item.js'
 
 /** Milliseconds. A receive is not billed. */
 const LATENCY = { provider: 200, table: 8, receive: 30 } as const
@@ -99,12 +100,12 @@ function queueRecord(id: string, sentAt: number): object {
   }
 }
 
-/** Stands in for DynamoDB's client. It has the item of lib/consumer/rate-limit/turns.ts, and accepts all of the inbox's calls. */
+/** Stands in for DynamoDB's client. It has the limit's item, and accepts all of the inbox's calls. */
 class Tables {
   readonly config: object = {}
   turnWrites = 0
   readonly #clock: Clock
-  #nextAt = 0
+  readonly #turns = new TurnsItem()
 
   constructor(clock: Clock) {
     this.#clock = clock
@@ -113,21 +114,11 @@ class Tables {
   async send({ input }: { readonly input: UpdateItemInput }): Promise<object> {
     await this.#clock.sleep(LATENCY.table / 2)
     try {
-      return input.Key?.['pk']?.S === 'TURNS' ? this.#takeTurn(input) : {}
+      if (input.Key?.['pk']?.S !== 'TURNS') return {}
+      this.turnWrites += 1
+      return this.#turns.update(input)
     } finally {
       await this.#clock.sleep(LATENCY.table / 2)
     }
-  }
-
-  #takeTurn({ UpdateExpression, ExpressionAttributeValues }: UpdateItemInput): object {
-    this.turnWrites += 1
-    const value = (name: string): number => Number(ExpressionAttributeValues?.[name]?.N)
-    const item = (): object => ({ nextAt: { N: `${this.#nextAt}` } })
-    const adds = UpdateExpression?.startsWith('ADD')
-    const isBooked = this.#nextAt >= value(':now')
-    if (adds ? !isBooked || this.#nextAt > value(':time') : isBooked)
-      throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: item() })
-    this.#nextAt = (adds ? this.#nextAt : value(':time')) + value(':interval')
-    return { Attributes: item() }
   }
 }

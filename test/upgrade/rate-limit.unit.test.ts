@@ -5,6 +5,7 @@ import { RateLimit } from 'serverless-outbox/cdk'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import * as current from '../../lib/index.js'
 import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { variablesAsText } from '../support/cdk/template-variables.js'
 import { releaseCode } from '../support/earlier-releases.js'
 
 const { template } = setUpConsumerStack((stack) => ({
@@ -15,9 +16,7 @@ const [variables] = Object.values(template().findResources('AWS::Lambda::Functio
   .filter((found) => found?.OUTBOX_RATE_LIMIT !== undefined)
 
 beforeEach(() => {
-  const textOf = (value: unknown): string =>
-    typeof value === 'string' ? value : (value['Fn::Join']?.[1].map(textOf).join('') ?? 'name')
-  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, textOf(value))
+  for (const [name, value] of Object.entries(variablesAsText(variables))) vi.stubEnv(name, value)
   vi.stubEnv('AWS_LAMBDA_FUNCTION_NAME', 'shipping')
 })
 afterEach(() => void vi.unstubAllEnvs())
@@ -28,7 +27,10 @@ const schema = {
 const eventOf = (code: typeof current) =>
   code.defineEvent('OrderPaid', { version: 1, aggregateType: 'Order', schema })
 
-function start(code: typeof current, create = code.createConsumer) {
+function start(
+  code: typeof current,
+  create: typeof current.createConsumerWithoutInbox = code.createConsumer,
+) {
   const definition = code.defineConsumer('Shipping', { events: [eventOf(code)], effects: 'repeatable' })
   return create(definition, { OrderPaid: () => undefined })
 }

@@ -207,9 +207,8 @@ describe('a consumer with a rate limit', () => {
 
   it('is refused in another Region than its limit', () => {
     const app = new App()
-    const [here, there] = ['eu-west-1', 'us-east-1'].map(
-      (region) => new Stack(app, region, { env: { region } }),
-    )
+    const stackIn = (region: string) => new Stack(app, region, { env: { region } })
+    const [here, there] = [stackIn('eu-west-1'), stackIn('us-east-1')]
     const outbox = new TransactionalOutbox(here, 'Outbox', { source: 'orders' })
     const props = { handler: handlerFunction(here), rateLimit: limitIn(there) }
     expect(messageOf(() => outbox.addConsumer(definitionOf('C'), props))).toMatch(

@@ -1,39 +1,21 @@
-import type { AttributeValue, UpdateItemInput } from '@aws-sdk/client-dynamodb'
+import type { UpdateItemInput } from '@aws-sdk/client-dynamodb'
+import { TurnsItem } from '../../../bench/rate-limit/turns-item.js'
 
-type Item = Record<string, AttributeValue>
-
-/** The rate limit's table. It knows only the package's own requests, which `turns.int.test.ts` tries on a real engine. */
+/** The rate limit's table. It knows only the package's own requests. */
 export class ModelledTable {
-  readonly #states = new Map<string, Item>()
-  #nextAt: number | undefined
+  readonly #turns = new TurnsItem()
+  readonly #retryStates = new Map<string, object>()
 
-  answer({
-    Key,
-    UpdateExpression,
-    ExpressionAttributeValues: values = {},
-  }: Partial<UpdateItemInput>): object {
+  answer(input: Partial<UpdateItemInput>): object {
+    const { Key, UpdateExpression, ExpressionAttributeValues: values = {} } = input
     const key = String(Key?.['pk']?.S)
-    if (UpdateExpression === undefined) return { Item: this.#states.get(key) }
-    if (key !== 'TURNS') {
-      const assignments = [...UpdateExpression.matchAll(/(\w+) = (:\w+)/g)]
-      this.#states.set(
-        key,
-        Object.fromEntries(assignments.map(([, name, value = '']) => [name, values[value]])),
-      )
-      return {}
-    }
-    const [interval = 0, now = 0, time = 0] = [':interval', ':now', ':time'].map((name) =>
-      Number(values[name]?.N),
+    if (key === 'TURNS') return this.#turns.update(input)
+    if (UpdateExpression === undefined) return { Item: this.#retryStates.get(key) }
+    const assignments = [...UpdateExpression.matchAll(/(\w+) = (:\w+)/g)]
+    this.#retryStates.set(
+      key,
+      Object.fromEntries(assignments.map(([, name, value = '']) => [name, values[value]])),
     )
-    const nextAt = this.#nextAt ?? -1
-    const isAdd = UpdateExpression.startsWith('ADD')
-    if (isAdd ? nextAt < now || nextAt > time : nextAt >= now)
-      throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: this.#item() })
-    this.#nextAt = (isAdd ? nextAt : time) + interval
-    return { Attributes: this.#item() }
-  }
-
-  #item(): Item | undefined {
-    return this.#nextAt === undefined ? undefined : { nextAt: { N: `${this.#nextAt}` } }
+    return {}
   }
 }

@@ -20,6 +20,7 @@ import { silentTelemetry } from '../../../lib/telemetry/sink.js'
 import { eventBridgeEvent } from '../../../lib/testing/index.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { variablesAsText } from '../../support/cdk/template-variables.js'
 import { anythingGoes } from '../../support/events.js'
 import { START } from '../../support/fake-clock.js'
 import { ModelledQueue } from './modelled-queue.js'
@@ -80,15 +81,12 @@ function deploy({ rate: [events, per], backlogs, timeout = 30, giveUpAfter, grou
       handler: handlerFunction(stack, `F${index}`, { timeout: Duration.seconds(timeout) }),
       retry: giveUpAfter === undefined ? undefined : { giveUpAfter: Duration.seconds(giveUpAfter) },
     })
-  const resources = Object.entries<{ Properties: never }>(Template.fromStack(stack).toJSON()['Resources'])
-  const find = (id: RegExp) => resources.find(([name]) => id.test(name))?.[1].Properties
-  const textOf = (value: unknown): string =>
-    typeof value === 'string' ? value : (value['Fn::Join']?.[1].map(textOf).join('') ?? 'name')
-  const variables = Object.entries(find(/^F0[\dA-F]{8}$/).Environment.Variables)
+  const resources = Object.entries(Template.fromStack(stack).toJSON()['Resources'])
+  const find = (id: RegExp) => Object(resources.find(([name]) => id.test(name))?.[1]).Properties
   const { BatchSize, ScalingConfig } = find(/^C0Mapping/)
   const { VisibilityTimeout, RedrivePolicy } = find(/^C0Queue[\dA-F]{8}$/)
   return {
-    environment: Object.fromEntries(variables.map(([name, value]) => [name, textOf(value)])),
+    environment: variablesAsText(find(/^F0[\dA-F]{8}$/).Environment.Variables),
     batchSize: BatchSize,
     invocations: ScalingConfig.MaximumConcurrency,
     queue: {
@@ -134,8 +132,8 @@ export async function simulate(scenario: Scenario) {
       }
     })
     const whileAlive =
-      (call: (...args: never[]) => Promise<unknown>) =>
-      (...args: never[]) =>
+      <Args extends unknown[], Result>(call: (...args: Args) => Promise<Result>) =>
+      (...args: Args) =>
         hasCrashed ? never() : call(...args)
     async function handle(event: ConsumedEvent): Promise<void> {
       const id = String(event.data)
@@ -156,7 +154,10 @@ export async function simulate(scenario: Scenario) {
       seen.handled.push(id)
     }
     const limit = parseRateLimit(deployed.environment)
-    const client = { send: whileAlive(callTable) } as DynamoDBClient
+    const schedule = retrySettings(deployed.environment)
+    if (limit === undefined || schedule === undefined)
+      throw new Error('Expected the variables of a rate limit')
+    const client = { send: whileAlive(callTable) } as unknown as DynamoDBClient
     const report = new ConsumerReport(
       silentTelemetry,
       (error) => !hasCrashed && seen.errors.push(String(error)),
@@ -170,7 +171,7 @@ export async function simulate(scenario: Scenario) {
       report,
       turns: new Turns(client, limit, clock),
       retry: {
-        ...retrySettings(deployed.environment),
+        ...schedule,
         stateStore: new LimitedRetryStore(client, limit.tableName, clock),
         isOwnQueue: () => true,
         queue: {
