@@ -11,7 +11,7 @@ import type { Span } from '../shared/rows/retention-periods.js'
 import type { VerifyContext } from './options.js'
 
 const MINUTE = 60_000
-/** A FIFO message that fails holds back the rest of its batch, without a report. */
+/** A FIFO message that fails, or gets no turn, holds back the rest of its batch, without a report. */
 const FIFO_BATCH = 10
 
 /** What the metrics say about the messages that left a consumer's queue. */
@@ -47,10 +47,10 @@ export async function readQueueMetrics(
     },
   )
   const done = [...handled, ...duplicate, ...ignored]
-  const stayed = [
-    ...held,
-    ...failed.map(({ at, value }) => ({ at, value: value * (isFifo ? FIFO_BATCH : 1) })),
-  ]
+  const stayed = [...held, ...failed].map(({ at, value }) => ({
+    at,
+    value: value * (isFifo ? FIFO_BATCH : 1),
+  }))
   // A receive can count in the minute before the span: its poll begins before the event is marked as published.
   const receives = received.filter(({ at }) => at <= to)
   const deletions = deleted.filter(({ at }) => at >= from && at <= to)

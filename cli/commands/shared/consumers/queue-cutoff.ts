@@ -11,8 +11,9 @@
 // 3. The publication. On a custom bus, the subscriber's backlog age covers the time before the queue.
 //
 // A redrive, resend, replay or recovery puts an old event into a new message. While such a message can be queued,
-// there is no cutoff.
+// there is no cutoff. The same goes for a message that got no turn of a rate limit, because no metric has its age.
 
+import { MAX_WAIT_SECONDS } from '../../../../lib/consumer/message/retry-schedule.js'
 import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
 import type { ReplayRecord } from '../../../replay/replay-plan.js'
 import {
@@ -62,6 +63,7 @@ export async function readQueueCutoff(
   if (!queueAges.some(({ at }) => at >= now - REPORT_WINDOW_MS)) return undefined
   const arrival = findEarliestStart(firstTry, queueAges, 1_000)
   if ((await readReplays()).some((replay) => mayHaveSent(replay, consumer, arrival))) return undefined
+  if (await mayHaveUntriedMessage(context, consumer, arrival)) return undefined
   // `recover` leaves no record, but it deletes what it has moved.
   for (const arn of subscription.undeliveredArns) {
     const recovered = await readSince(queueMetric(queueName(arn), 'NumberOfMessagesDeleted', 'Sum'), arrival)
@@ -101,6 +103,46 @@ async function readEarliestTry(context: QueueContext, consumer: Consumer): Promi
   const mayHaveBeenHeld = hasHold && waits.some((seconds) => seconds >= HELD_COPY_SECONDS)
   if (mayHaveBeenHeld || handled.length === 0) return goBack(giveUpSeconds)
   return findEarliestStart(recently, retryAges, 1_000)
+}
+
+/**
+ * Whether the queue may have a message with receives that did not count as tries. That is one that got no turn, or that
+ * crashed a consumer with a rate limit. SQS's age leaves it out, and the age of its retries begins at its first failure.
+ *
+ * @param since the time from which the other metrics cover the message
+ */
+async function mayHaveUntriedMessage(
+  { clients, clock }: QueueContext,
+  { name, queueUrl, functionName = '', hasHold, rateLimit }: Consumer,
+  since: number,
+): Promise<boolean> {
+  // An ordered consumer counts its early events in the same metric. Any other may have had a limit until just now.
+  if (hasHold) return false
+  const to = clock.now()
+  const { held, crashes, throttles } = await readMetrics(
+    clients,
+    { from: since - MAX_WAIT_SECONDS * 1_000, to },
+    {
+      held: ownMetric(name, CONSUMER_METRIC.held, 'Sum'),
+      crashes: rateLimit && functionMetric(functionName, 'Errors', 'Sum'),
+      throttles: rateLimit && functionMetric(functionName, 'Throttles', 'Sum'),
+    },
+  )
+  const untried = [...held, ...crashes, ...throttles].filter(({ value }) => value > 0)
+  if (untried.length === 0) return false
+  // Those messages are gone if the queue has been empty since.
+  const from = untried.reduce((latest, { at }) => Math.max(latest, at), 0) + METRIC_LAG_MS
+  if (from > to) return true
+  const { visible, hidden } = await readMetrics(
+    clients,
+    { from, to },
+    {
+      visible: queueMetric(queueName(queueUrl), 'ApproximateNumberOfMessagesVisible', 'Maximum'),
+      hidden: queueMetric(queueName(queueUrl), 'ApproximateNumberOfMessagesNotVisible', 'Maximum'),
+    },
+  )
+  const hiddenAt = new Map(hidden.map(({ at, value }) => [at, value]))
+  return !visible.some(({ at, value }) => value === 0 && hiddenAt.get(at) === 0)
 }
 
 /**

@@ -35,6 +35,8 @@ export interface Consumer extends Omit<ConsumerAddress, 'queueArn'> {
   /** The inbox that the construct configured, if any. */
   readonly inbox?: InboxTable
   readonly hasHold?: boolean
+  /** Only with a `rateLimit`. An invocation sleeps until its turn, for at most half of the function's timeout. */
+  readonly rateLimit?: { readonly maxWaitSeconds: number }
   /** The app has its own event source mapping for the queue. */
   readonly hasOwnMapping?: boolean
   /** The function's variable that lists the subscribed events, and the types that have a handler. */
@@ -154,6 +156,7 @@ async function describeHandler(
     if (functionVariable(fn, ENVIRONMENT.consumerName) !== name) continue
     const hasInbox = functionVariable(fn, ENVIRONMENT.inboxTtlSeconds) !== undefined
     const giveUp = functionVariable(fn, ENVIRONMENT.retryGiveUpSeconds)
+    const hasRateLimit = functionVariable(fn, ENVIRONMENT.rateLimit) !== undefined
     return {
       effects: functionVariable(fn, ENVIRONMENT.inboxEffects),
       giveUpSeconds: giveUp === undefined ? undefined : Number(giveUp),
@@ -161,6 +164,7 @@ async function describeHandler(
       mappingState: State,
       functionName: fn.FunctionName,
       hasHold: functionVariable(fn, ENVIRONMENT.holdDeadlineSeconds) !== undefined,
+      rateLimit: hasRateLimit ? { maxWaitSeconds: Math.ceil((fn.Timeout ?? 0) / 2) } : undefined,
       subscribed: functionVariable(fn, ENVIRONMENT.subscribed),
       hasOwnMapping: functionVariable(fn, ENVIRONMENT.consumerQueueArn) !== undefined,
       expectsNoRule: functionVariable(fn, ENVIRONMENT.consumerExpectsNoRule) !== undefined,

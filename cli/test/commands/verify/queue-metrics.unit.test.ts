@@ -17,13 +17,19 @@ it.each<[string, number[], number[], number]>([
 })
 
 // The span is the second and the third minute.
-it.each<[string, Record<string, number[]>, boolean]>([
+it.each<[string, Record<string, number[]>, boolean, boolean?]>([
   ['its receive counts in the minute before', { received: [1], deleted: [0, 1] }, true],
   ['a held message keeps coming', { received: [0, 6, 5], held: [0, 5, 5], deleted: [0, 1] }, true],
   ['the function has only crashed', { received: [0, 3], handled: [0, 1], deleted: [0, 1] }, false],
   ['a wrapper has only dropped the response', { received: [0, 1], failed: [0, 1], deleted: [0, 1] }, false],
   ['that was before the span', { received: [1], deleted: [1] }, false],
-])('tells whether other code took a message if %s', async (_, metrics, hasUnreported) => {
+  [
+    'a FIFO message without a turn has held back its group',
+    { received: [0, 5], handled: [0, 1], held: [0, 1], deleted: [0, 2] },
+    false,
+    true,
+  ],
+])('tells whether other code took a message if %s', async (_, metrics, hasUnreported, isFifo = false) => {
   const MetricDataResults = Object.entries(metrics).map(([Id, Values]) => ({
     Id,
     Values,
@@ -33,7 +39,7 @@ it.each<[string, Record<string, number[]>, boolean]>([
     clients: { cloudWatch: { send: async () => ({ MetricDataResults }) } },
     clock: { now: () => 170_000 },
   }
-  const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo: false }
+  const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo }
   expect(await readQueueMetrics(context as never, consumer, { from: 61_000, to: 170_000 })).toMatchObject({
     hasUnreported,
   })

@@ -1,5 +1,5 @@
 import type { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { FakeClock, START } from '../../../../../test/support/fake-clock.js'
 import { readQueueCutoff } from '../../../../commands/shared/consumers/queue-cutoff.js'
 
@@ -129,4 +129,45 @@ it.each<[string, Given]>([
   ],
 ])('has no cutoff %s', async (_, given) => {
   expect(await cutoffAge(given)).toBeUndefined()
+})
+
+describe('with a rate limit', () => {
+  const consumer = { rateLimit: { maxWaitSeconds: 15 } }
+  /** The queue has a hidden message in every minute but this one. */
+  const emptyAt = (minute: number): Series => ({
+    ApproximateNumberOfMessagesVisible: () => 0,
+    ApproximateNumberOfMessagesNotVisible: (ago) => (ago === minute ? 0 : 1),
+  })
+
+  it.each<[string, Series]>([
+    ['soon after an event got no turn', { EventsHeld: at(10, 1) }],
+    ['while an event without a turn can be hidden for hours', { EventsHeld: at(11 * 60, 1) }],
+    [
+      'while an event that first got no turn is retried',
+      { EventsHeld: at(1_210, 1), ConsumerRetryAge: at(10, 1_200 * 60) },
+    ],
+    [
+      'while an event that first crashed is retried',
+      { Errors: at(130, 1), ConsumerRetryAge: at(10, 120 * 60) },
+    ],
+    ['if the queue was only empty before an event got no turn', { EventsHeld: at(60, 1), ...emptyAt(70) }],
+  ])('has no cutoff %s', async (_, metrics) => {
+    expect(await cutoffAge({ consumer, metrics })).toBeUndefined()
+  })
+
+  it('has no cutoff either if the limit was removed after an event got no turn', async () => {
+    expect(await cutoffAge({ metrics: { EventsHeld: at(10, 1) } })).toBeUndefined()
+  })
+
+  it.each<[string, Given]>([
+    ['every event got a turn', { consumer }],
+    ['the queue has drained', { consumer, metrics: { EventsHeld: at(60, 1), ...emptyAt(40) } }],
+    ['the last event without a turn is long gone', { consumer, metrics: { EventsHeld: at(13 * 60, 1) } }],
+    [
+      'it is an ordered consumer that holds events',
+      { consumer: { hasHold: true }, metrics: { EventsHeld: () => 1 } },
+    ],
+  ])('has the usual cutoff if %s', async (_, given) => {
+    expect(await cutoffAge(given)).toBe(33)
+  })
 })
