@@ -153,11 +153,11 @@ export async function backlogOf(
   const backlog = `${consumer.name} has ${plural(consumer.waiting, 'message')} waiting`
   try {
     const recent = await recentMetrics(consumer, context)
-    const [age, gap] = [highest([...recent.retried, ...recent.oldest]), highest(recent.gap)]
+    const gap = highest(recent.gap)
     const [crashes, throttles] = [sumValues(recent.crashes), sumValues(recent.throttles)]
     // The last sign chooses the runbook's section, because it can explain those before it.
     const signs = [
-      { isSeen: age > LONG_WAIT, text: `one had waited for ${ageText(age)}`, runbook: RUNBOOK.failing },
+      ...findWaitSigns(consumer, recent),
       {
         isSeen: gap > LONG_WAIT,
         text: `an aggregate was stuck for ${ageText(gap)}`,
@@ -188,21 +188,56 @@ export async function backlogOf(
   }
 }
 
+interface Sign {
+  readonly isSeen: boolean
+  readonly text: string
+  readonly runbook: string
+}
+
+/** With a rate limit, a long wait is no sign of a failure. Only the age of a retry is. */
+function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest, noTurn }: RecentMetrics): Sign[] {
+  if (!hasRateLimit) {
+    const age = highest([...retried, ...oldest])
+    return [{ isSeen: age > LONG_WAIT, text: `one had waited for ${ageText(age)}`, runbook: RUNBOOK.failing }]
+  }
+  const [waited, failed, handedBack] = [highest(oldest), highest(retried), sumValues(noTurn)]
+  return [
+    {
+      isSeen: waited > LONG_WAIT,
+      text: `one had waited for ${ageText(waited)}, and the consumer has a rate limit`,
+      runbook: RUNBOOK.stalled,
+    },
+    {
+      isSeen: handedBack > 0,
+      text: `its rate limit had no turn for an event ${plural(handedBack, 'time')}`,
+      runbook: RUNBOOK.stalled,
+    },
+    {
+      isSeen: failed > LONG_WAIT,
+      text: `one had been failing for ${ageText(failed)}`,
+      runbook: RUNBOOK.failing,
+    },
+  ]
+}
+
 function unstickAdvice(log: string, name: string, isForeign?: boolean): string {
   const skip = suggestOutboxCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`, isForeign)
   return `${log} to find the "stuck" aggregate, and run ${suggestOutboxCommand('history <Type/id>', isForeign)}. If the missing event will never come, run ${skip}`
 }
 
+type RecentMetrics = Record<'retried' | 'gap' | 'oldest' | 'noTurn' | 'crashes' | 'throttles', Datapoint[]>
+
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */
 function recentMetrics(
-  { queue, functionName }: ConsumerStatus,
+  { name, queue, functionName, hasRateLimit }: ConsumerStatus,
   { clients, clock }: Pick<DoctorContext, 'clients' | 'clock'>,
-): Promise<Record<'retried' | 'gap' | 'oldest' | 'crashes' | 'throttles', Datapoint[]>> {
+): Promise<RecentMetrics> {
   const span = { from: clock.now() - LOOK_BACK * 60_000, to: clock.now() }
   return readMetrics(clients, span, {
     retried: queue ? ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum') : undefined,
     gap: queue ? ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum') : undefined,
     oldest: queue ? queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum') : undefined,
+    noTurn: hasRateLimit ? ownMetric(name, CONSUMER_METRIC.held, 'Sum') : undefined,
     crashes: functionName ? functionMetric(functionName, 'Errors', 'Sum') : undefined,
     throttles: functionName ? functionMetric(functionName, 'Throttles', 'Sum') : undefined,
   })

@@ -21,6 +21,8 @@ export interface ConsumerStatus {
   readonly mapping: string | null
   readonly functionName: string | null
   readonly hasHold: boolean | null
+  /** Absent without a `rateLimit`, or if the function cannot be read. */
+  readonly hasRateLimit?: true
   readonly waiting: number | null
   /** In the dead-letter queue and the bucket together. */
   readonly dead: number | null
@@ -131,6 +133,7 @@ async function readConsumer(
     mapping: hasMapping ? (consumer?.mappingState ?? null) : 'absent',
     functionName: consumer?.functionName ?? null,
     hasHold: consumer?.hasHold ?? null,
+    ...(consumer?.rateLimit && { hasRateLimit: true as const }),
     waiting,
     dead: queued === null ? null : queued + (kept ?? 0),
     isDeadLowerBound: kept === null || kept >= MAX_COUNTED_OBJECTS,

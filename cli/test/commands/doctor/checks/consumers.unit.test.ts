@@ -18,7 +18,7 @@ const mail = {
   error: null,
 }
 
-function backlog(waiting: number, ages: number[] | Error, Id = 'retried') {
+function backlog(waiting: number, ages: number[] | Error, Id = 'retried', hasRateLimit?: true) {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(() => clients.close())
   mockClient(clients.lambda).resolves({ LoggingConfig: { LogGroup: 'MailLogs' } })
@@ -29,7 +29,7 @@ function backlog(waiting: number, ages: number[] | Error, Id = 'retried') {
         ? Promise.reject(ages)
         : { MetricDataResults: [{ Id, Values: ages, Timestamps: ages.map(() => new Date()) }] },
     )
-  return backlogOf({ ...mail, waiting }, { clients, clock: new FakeClock() })
+  return backlogOf({ ...mail, waiting, hasRateLimit }, { clients, clock: new FakeClock() })
 }
 
 it('reports a long wait, but not as a problem', async () => {
@@ -53,6 +53,20 @@ it.each([
       result: 'unknown',
       what: expect.stringContaining(sign),
       mend: expect.stringMatching(/^`aws logs tail MailLogs --since 1h.*#consumer-stalled$/),
+    },
+  ])
+})
+
+it.each([
+  ['oldest', /one had waited for 2 h 0 min, and the consumer has a rate limit/, 'stalled'],
+  ['noTurn', /its rate limit had no turn for an event 7200 times/, 'stalled'],
+  ['retried', /one had been failing for 2 h 0 min/, 'failing'],
+])('tells waiting for a rate limit from failing: %s', async (id, sign, section) => {
+  expect(await backlog(2, [7_200], id, true)).toMatchObject([
+    {
+      result: 'unknown',
+      what: expect.stringMatching(sign),
+      mend: expect.stringMatching(`#consumer-${section}$`),
     },
   ])
 })
