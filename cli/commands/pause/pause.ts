@@ -36,6 +36,7 @@ export interface Plan {
   readonly parts: readonly Part[]
   readonly otherReaders: Target['otherReaders']
   readonly otherMappings?: readonly string[]
+  readonly turnWaitSeconds?: Target['turnWaitSeconds']
   /** Only for a pause. */
   readonly limits?: Limits
   /** Only for a pause: the deployed alarms, or null if they cannot be read. */
@@ -104,6 +105,7 @@ export function pauseOrResume(
           if (goal === 'running') await assertUnblocked(clients, part)
           await settle(part, goal, clock, feedback)
         }
+        if (goal === 'paused') await waitForLastTurn(plan, clock, feedback)
         return { parts, error: missingPart(plan, parts) }
       } catch (error) {
         const note = deniedAction(error) === 'lambda:UpdateEventSourceMapping' ? `. ${MADE_BY_HAND}` : ''
@@ -173,5 +175,24 @@ async function settle(
       progress(() => `Waiting for ${partText(part)} to ${goal === 'paused' ? 'stop' : 'start'}`)
       await clock.sleep(POLL_INTERVAL)
     }
+  }
+}
+
+/**
+ * An invocation that sleeps until its turn would start its handler during the pause. AWS does not show such invocations,
+ * so this waits for as long as one can sleep. It also does so if the mapping was already disabled, which may have been
+ * just now.
+ *
+ * @throws CliError
+ */
+async function waitForLastTurn(
+  { turnWaitSeconds = 0 }: Plan,
+  clock: Clock,
+  { isInterrupted, progress }: Feedback,
+): Promise<void> {
+  for (let waited = 0; waited < turnWaitSeconds * 1_000; waited += POLL_INTERVAL) {
+    if (isInterrupted()) throw new CliError('the command was interrupted')
+    progress(() => 'Waiting for invocations that sleep until their turn')
+    await clock.sleep(POLL_INTERVAL)
   }
 }

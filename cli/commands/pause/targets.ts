@@ -21,6 +21,8 @@ export interface Target {
   readonly otherReaders: readonly string[] | null
   /** The relay's mappings that a resume leaves as they are. */
   readonly otherMappings?: readonly string[]
+  /** For how long a consumer with a rate limit can still start handlers once its mapping has stopped. */
+  readonly turnWaitSeconds?: number
   /** @throws the SDK's error */
   readonly limits: (now: number) => Promise<Limits>
 }
@@ -132,6 +134,7 @@ export async function consumerTarget(clients: AwsClients, consumer: Consumer): P
     otherReaders: isComplete
       ? mappings.filter(({ UUID, State }) => UUID !== id && State !== 'Disabled').map(readerOf)
       : null,
+    turnWaitSeconds: consumer.rateLimit?.maxWaitSeconds,
     limits: async (now) => {
       const waiting = await queueDepth(clients, url)
       // An estimate must not stand in the way of a pause. The report says that events can expire sooner.

@@ -1,14 +1,14 @@
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
-import { FakeClock } from '../../../../test/support/fake-clock.js'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { FakeClock, START } from '../../../../test/support/fake-clock.js'
 import { UNATTENDED } from '../../../commands/operation.js'
-import { type Part, pauseOrResume } from '../../../commands/pause/pause.js'
+import { type Part, type Plan, pauseOrResume } from '../../../commands/pause/pause.js'
 import { PAUSE_PRINTER } from '../../../commands/pause/report.js'
 import type { Goal, SwitchState } from '../../../commands/pause/switches.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../commands/shared/aws/find-outbox.js'
-import { createDeployment } from '../../../commands/shared/deployment/deployment.js'
+import { createDeployment, type Scope } from '../../../commands/shared/deployment/deployment.js'
 
 /**
  * Applies a plan whose parts go through these states, one for each read. The last one stays.
@@ -85,6 +85,51 @@ it('pauses without a deleted mapping, and starts the sweeper without calling tha
 it('does not call it a pause if the mapping vanishes meanwhile, because a deployment may have replaced it', async () => {
   expect(await apply('paused', { relay: ['running', 'absent'], sweeper: [] })).toMatchObject({
     error: expect.stringContaining('replaced'),
+  })
+})
+
+describe('a consumer with a rate limit', () => {
+  async function pause(state: SwitchState, interruptAfter = Number.POSITIVE_INFINITY) {
+    const clock = new FakeClock()
+    const read = async () => state
+    const turn = async () => Boolean((state = 'paused'))
+    const part: Part = {
+      name: 'consumer',
+      kind: 'mapping',
+      id: 'id',
+      functionName: 'mailer',
+      state,
+      isChanged: false,
+      read,
+      turn,
+    }
+    const plan: Plan = {
+      goal: 'paused',
+      outbox: 'outbox',
+      consumer: 'Mail',
+      parts: [part],
+      otherReaders: [],
+      turnWaitSeconds: 15,
+    }
+    const outcome = await pauseOrResume('paused', {} as Scope, {}, clock).apply(plan, {
+      ...UNATTENDED,
+      isInterrupted: () => clock.now() - START >= interruptAfter,
+    })
+    return { plan, waited: clock.now() - START, ...outcome }
+  }
+
+  // An earlier run may have been interrupted during that wait.
+  it.each(['running', 'paused'] as const)('is paused after its last turn if it was %s', async (state) => {
+    const { plan, ...outcome } = await pause(state)
+    expect(outcome).toMatchObject({ error: null, waited: 15_000 })
+    expect(PAUSE_PRINTER.intro?.(plan)).toEqual([expect.stringMatching(/rate limit.*waits 15 s/)])
+  })
+
+  it('is not called paused if that wait is interrupted', async () => {
+    expect(await pause('running', 3_000)).toMatchObject({
+      error: 'the command was interrupted',
+      waited: 3_000,
+    })
   })
 })
 
