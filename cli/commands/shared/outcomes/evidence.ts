@@ -34,6 +34,7 @@ export interface ConsumerEvidence {
   /** The kind of inbox, if the construct declares it. */
   readonly effects?: string
   readonly hasHold?: boolean
+  readonly hasRateLimit?: true
   /** The consumer's dead letters, at least for the events in question. */
   readonly letters: readonly ShownLetter[]
   /** Those of `letters` that may be about another service's aggregate of the same name. */
@@ -93,6 +94,7 @@ export async function readEvidence(
       inbox: source.consumer.inbox,
       effects: source.consumer.effects,
       hasHold: source.consumer.hasHold,
+      hasRateLimit: source.consumer.rateLimit && true,
       letters: named.map(({ shown }) => shown),
       foreignLetters: named
         .filter((letter) => mayBeForeign(letter, route, sources))

@@ -83,6 +83,9 @@ export function classifyOutcome(facts: Facts): Outcome {
   )
 }
 
+const RUNNING = 'The handler has started, and has not finished yet.'
+/** The inbox's claim comes before the wait for a turn. */
+const WAITING_OR_RUNNING = 'The event is waiting for its turn of the rate limit, or its handler is running.'
 const UNFINISHED = 'The handler started and never finished, so the effect may have happened.'
 
 function classifyByArrival(facts: Facts): Outcome | undefined {
@@ -97,7 +100,7 @@ function classifyByArrival(facts: Facts): Outcome | undefined {
     case 'handled':
       return { kind: 'handled', state: 'handled', note: describeHandled(arrival, letter) }
     case 'running':
-      return { kind: 'started', state: 'waiting', note: 'The handler has started, and has not finished yet.' }
+      return { kind: 'started', state: 'waiting', note: consumer.hasRateLimit ? WAITING_OR_RUNNING : RUNNING }
     case 'unfinished':
       return { kind: 'started', state: 'unknown', note: UNFINISHED }
     case 'dead':

@@ -197,3 +197,9 @@ it.each<[OutcomeKind, string, Given]>([
 ])('calls version 5 %s if %s', (kind, _, given) => {
   expect(classify(given).kind).toBe(kind)
 })
+
+it('does not say that the handler has started if the event may be waiting for its turn', () => {
+  expect(outcome({ record: { kind: 'started', until: DAY + 1 }, hasRateLimit: true })).toBe(
+    'waiting: The event is waiting for its turn of the rate limit, or its handler is running.',
+  )
+})
