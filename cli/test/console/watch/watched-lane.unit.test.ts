@@ -288,6 +288,13 @@ describe('writes outside the transaction of the inbox', () => {
     expect(writes('a')).toEqual([])
   })
 
+  it("leaves out the writes to the rate limit's table", () => {
+    const { begin, write, writes } = setUp({ consumer: { ...consumer, rateLimitTable: 'table' } })
+    begin('a')
+    write('UpdateItem', key('TURNS'))
+    expect(writes('a')).toEqual([])
+  })
+
   it('says that writes are left out if the invocation has several events', () => {
     const { begin, write, writes } = setUp()
     begin('a', 'b')
