@@ -1,3 +1,4 @@
+import { MAX_WAIT_SECONDS } from '../../../../lib/consumer/message/retry-schedule.js'
 import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
 import { isDenied } from '../../errors.js'
 import { inlineCommand } from '../../printed-command.js'
@@ -17,6 +18,7 @@ import {
   type ReadConsumer,
   readConsumers,
 } from '../../shared/consumers/consumer-status.js'
+import { mayStillBeQueued } from '../../shared/consumers/queue-backlog.js'
 import { explainReadError } from '../../shared/deployment/consumer.js'
 import { findConsumers, findProvenConsumers } from '../../shared/deployment/find-consumers.js'
 import { ageText, plural, shellWord } from '../../text.js'
@@ -171,6 +173,8 @@ export async function backlogOf(
       { isSeen: crashes > 0, text: `${plural(crashes, 'invocation')} crashed`, runbook: RUNBOOK.crashing },
     ].filter(({ isSeen }) => isSeen)
     const last = signs.at(-1)
+    const withoutTurn = await findWithoutTurn(consumer, context, backlog)
+    if (last === undefined && withoutTurn.length > 0) return withoutTurn
     if (last === undefined) return [ok(`${backlog}, with no sign of a long wait`)]
     const seen = signs.map(({ text }) => text).join(', and ')
     const isStuck = gap > LONG_WAIT
@@ -178,7 +182,7 @@ export async function backlogOf(
     const log =
       (await suggestLogCommand(context.clients, consumer.functionName, filter)) ?? "read its handler's log"
     const mend = `${isStuck ? unstickAdvice(log, consumer.name, context.isForeign) : log}; ${last.runbook}`
-    return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend)]
+    return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend), ...withoutTurn]
   } catch (error) {
     if (context.isForeign && isDenied(error))
       return [unknown(`${backlog}. Cannot tell for how long`, 'add cloudwatch:GetMetricData to your role')]
@@ -195,21 +199,16 @@ interface Sign {
 }
 
 /** With a rate limit, a long wait is no sign of a failure. Only the age of a retry is. */
-function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest, noTurn }: RecentMetrics): Sign[] {
+function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest }: RecentMetrics): Sign[] {
   if (!hasRateLimit) {
     const age = highest([...retried, ...oldest])
     return [{ isSeen: age > LONG_WAIT, text: `one had waited for ${ageText(age)}`, runbook: RUNBOOK.failing }]
   }
-  const [waited, failed, handedBack] = [highest(oldest), highest(retried), sumValues(noTurn)]
+  const [waited, failed] = [highest(oldest), highest(retried)]
   return [
     {
       isSeen: waited > LONG_WAIT,
       text: `one had waited for ${ageText(waited)}, and the consumer has a rate limit`,
-      runbook: RUNBOOK.stalled,
-    },
-    {
-      isSeen: handedBack > 0,
-      text: `its rate limit had no turn for an event ${plural(handedBack, 'time')}`,
       runbook: RUNBOOK.stalled,
     },
     {
@@ -220,16 +219,39 @@ function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest, noTu
   ]
 }
 
+/** No age shows a message that got no turn. It can be hidden for hours, so this looks further back than the other signs. */
+async function findWithoutTurn(
+  { name, queue, functionName, hasRateLimit }: ConsumerStatus,
+  context: Pick<DoctorContext, 'clients' | 'clock'>,
+  backlog: string,
+): Promise<Answer[]> {
+  if (!hasRateLimit || queue === null) return []
+  const now = context.clock.now()
+  const span = { from: now - (MAX_WAIT_SECONDS + LOOK_BACK * 60) * 1_000, to: now }
+  const { noTurn } = await readMetrics(context.clients, span, {
+    noTurn: ownMetric(name, CONSUMER_METRIC.held, 'Sum'),
+  })
+  if (!(await mayStillBeQueued(context, queue, noTurn))) return []
+  const seconds = Math.ceil((now - Math.min(...noTurn.map(({ at }) => at))) / 1_000)
+  const log = (await suggestLogCommand(context.clients, functionName)) ?? "read its handler's log"
+  return [
+    unknown(
+      `${backlog}. In the last ${ageText(seconds)}, its rate limit had no turn for an event ${plural(sumValues(noTurn), 'time')}`,
+      `${log}, to see whether the limit's table fails; ${RUNBOOK.stalled}`,
+    ),
+  ]
+}
+
 function unstickAdvice(log: string, name: string, isForeign?: boolean): string {
   const skip = suggestOutboxCommand(`skip <Type/id> --consumer ${shellWord(name)} --to <version>`, isForeign)
   return `${log} to find the "stuck" aggregate, and run ${suggestOutboxCommand('history <Type/id>', isForeign)}. If the missing event will never come, run ${skip}`
 }
 
-type RecentMetrics = Record<'retried' | 'gap' | 'oldest' | 'noTurn' | 'crashes' | 'throttles', Datapoint[]>
+type RecentMetrics = Record<'retried' | 'gap' | 'oldest' | 'crashes' | 'throttles', Datapoint[]>
 
 /** SQS's own age leaves out a message that has been received three times, so it takes several metrics. */
 function recentMetrics(
-  { name, queue, functionName, hasRateLimit }: ConsumerStatus,
+  { queue, functionName }: ConsumerStatus,
   { clients, clock }: Pick<DoctorContext, 'clients' | 'clock'>,
 ): Promise<RecentMetrics> {
   const span = { from: clock.now() - LOOK_BACK * 60_000, to: clock.now() }
@@ -237,7 +259,6 @@ function recentMetrics(
     retried: queue ? ownMetric(queue, CONSUMER_METRIC.retryAge, 'Maximum') : undefined,
     gap: queue ? ownMetric(queue, CONSUMER_METRIC.gapAge, 'Maximum') : undefined,
     oldest: queue ? queueMetric(queue, 'ApproximateAgeOfOldestMessage', 'Maximum') : undefined,
-    noTurn: hasRateLimit ? ownMetric(name, CONSUMER_METRIC.held, 'Sum') : undefined,
     crashes: functionName ? functionMetric(functionName, 'Errors', 'Sum') : undefined,
     throttles: functionName ? functionMetric(functionName, 'Throttles', 'Sum') : undefined,
   })

@@ -3,7 +3,7 @@
 import type { Clock } from '../../../../lib/util/clock.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { Subscriber } from '../aws/custom-bus.js'
-import { type Metric, readMetrics } from '../aws/metrics.js'
+import { type Datapoint, type Metric, queueMetric, readMetrics } from '../aws/metrics.js'
 import { queueAttributes, queueUrl } from '../aws/queues.js'
 import { COUNT_LAG } from '../aws/unseen-messages.js'
 import type { Consumer } from '../deployment/consumer.js'
@@ -59,6 +59,33 @@ export async function readBacklog(
   const queued = await depth(Promise.resolve(consumer.queueUrl))
   const isPaused = consumer.mappingState === 'Disabled'
   return { queued, undelivered, isOnBus: behind.includes(true), isPaused }
+}
+
+/**
+ * Whether one of the messages that a metric has counted may still be in the queue. They are gone if the queue has been
+ * empty since.
+ *
+ * @throws the SDK's error
+ */
+export async function mayStillBeQueued(
+  { clients, clock }: QueueContext,
+  queue: string,
+  counts: readonly Datapoint[],
+): Promise<boolean> {
+  const counted = counts.filter(({ value }) => value > 0)
+  if (counted.length === 0) return false
+  const from = counted.reduce((latest, { at }) => Math.max(latest, at), 0) + METRIC_LAG_MS
+  if (from > clock.now()) return true
+  const { visible, hidden } = await readMetrics(
+    clients,
+    { from, to: clock.now() },
+    {
+      visible: queueMetric(queue, 'ApproximateNumberOfMessagesVisible', 'Maximum'),
+      hidden: queueMetric(queue, 'ApproximateNumberOfMessagesNotVisible', 'Maximum'),
+    },
+  )
+  const hiddenAt = new Map(hidden.map(({ at, value }) => [at, value]))
+  return !visible.some(({ at, value }) => value === 0 && hiddenAt.get(at) === 0)
 }
 
 async function isBehind({ clients, clock }: QueueContext, subscriber: Subscriber): Promise<boolean> {

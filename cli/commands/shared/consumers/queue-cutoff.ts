@@ -29,6 +29,7 @@ import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import {
   METRIC_LAG_MS,
+  mayStillBeQueued,
   type QueueContext,
   type SubscribedConsumer,
   subscriberAgeMetric,
@@ -112,37 +113,22 @@ async function readEarliestTry(context: QueueContext, consumer: Consumer): Promi
  * @param since the time from which the other metrics cover the message
  */
 async function mayHaveUntriedMessage(
-  { clients, clock }: QueueContext,
+  context: QueueContext,
   { name, queueUrl, functionName = '', hasHold, rateLimit }: Consumer,
   since: number,
 ): Promise<boolean> {
   // An ordered consumer counts its early events in the same metric. Any other may have had a limit until just now.
   if (hasHold) return false
-  const to = clock.now()
   const { held, crashes, throttles } = await readMetrics(
-    clients,
-    { from: since - MAX_WAIT_SECONDS * 1_000, to },
+    context.clients,
+    { from: since - MAX_WAIT_SECONDS * 1_000, to: context.clock.now() },
     {
       held: ownMetric(name, CONSUMER_METRIC.held, 'Sum'),
       crashes: rateLimit && functionMetric(functionName, 'Errors', 'Sum'),
       throttles: rateLimit && functionMetric(functionName, 'Throttles', 'Sum'),
     },
   )
-  const untried = [...held, ...crashes, ...throttles].filter(({ value }) => value > 0)
-  if (untried.length === 0) return false
-  // Those messages are gone if the queue has been empty since.
-  const from = untried.reduce((latest, { at }) => Math.max(latest, at), 0) + METRIC_LAG_MS
-  if (from > to) return true
-  const { visible, hidden } = await readMetrics(
-    clients,
-    { from, to },
-    {
-      visible: queueMetric(queueName(queueUrl), 'ApproximateNumberOfMessagesVisible', 'Maximum'),
-      hidden: queueMetric(queueName(queueUrl), 'ApproximateNumberOfMessagesNotVisible', 'Maximum'),
-    },
-  )
-  const hiddenAt = new Map(hidden.map(({ at, value }) => [at, value]))
-  return !visible.some(({ at, value }) => value === 0 && hiddenAt.get(at) === 0)
+  return mayStillBeQueued(context, queueName(queueUrl), [...held, ...crashes, ...throttles])
 }
 
 /**

@@ -89,10 +89,14 @@ it('does not call it a pause if the mapping vanishes meanwhile, because a deploy
 })
 
 describe('a consumer with a rate limit', () => {
-  async function pause(state: SwitchState, interruptAfter = Number.POSITIVE_INFINITY) {
+  async function pause(initial: SwitchState, interruptAfter = Number.POSITIVE_INFINITY) {
     const clock = new FakeClock()
+    let state = initial
     const read = async () => state
-    const turn = async () => Boolean((state = 'paused'))
+    const turn = async () => {
+      state = 'paused'
+      return true
+    }
     const part: Part = {
       name: 'consumer',
       kind: 'mapping',
