@@ -7,6 +7,7 @@ import type { TracedDelivery, TracedOutcome, Tracing } from '../telemetry/tracin
 import type { OutsideEffects } from './inbox/outside-effects.js'
 import type { Effect, Handled, TransactionalInbox } from './inbox/transactional-inbox.js'
 import { type Delivery, withDelivery } from './message/delivery.js'
+import { isInProgress } from './message/handler-errors.js'
 import type { Interpreter, Task } from './message/interpreter.js'
 import type { Invocation } from './message/invocation.js'
 import type { Message } from './message/message.js'
@@ -96,7 +97,9 @@ export class EventRunner {
       )
       return handled?.kind === 'early' ? { ...handled, event } : handled
     } catch (error) {
-      return { kind: error instanceof NoTurn ? 'notStarted' : 'failed', error, event }
+      // With a rate limit, an event that another delivery has in progress is usually waiting for its turn there.
+      const isWaiting = error instanceof NoTurn || (this.#parts.turns !== undefined && isInProgress(error))
+      return { kind: isWaiting ? 'notStarted' : 'failed', error, event }
     }
   }
 

@@ -226,8 +226,13 @@ export class Retries {
     const { received, invocation, current, about, countedState } = attempt
     const { report, queueActions } = this.#parts
     report.noTurn(error instanceof NoTurn ? error.cause : undefined, about)
+    // A message that has not waited here must not come back at once.
+    const wait = Math.max(
+      waitWithoutTurn(this.schedule, current),
+      Math.ceil(invocation.timeToHalfway() / 1000),
+    )
     await queueActions
-      .postpone(attempt, waitWithoutTurn(this.schedule, current), followers)
+      .postpone(attempt, wait, followers)
       .catch((sqsError) => report.queueFailed(sqsError, about))
     // `begin` has counted a late try in advance, but this was no crash.
     if (countedState !== undefined && isPastDeadline(this.schedule, current))

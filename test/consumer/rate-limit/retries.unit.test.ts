@@ -1,9 +1,11 @@
 // Single deliveries through `createConsumer`, for the cases that a simulation meets too rarely.
 
-import { DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
+import { DynamoDBClient, GetItemCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
+import { marshall } from '@aws-sdk/util-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
+import { INBOX_ATTRIBUTE } from '../../../lib/consumer/inbox/inbox-store.js'
 import { createConsumer, defineConsumer } from '../../../lib/index.js'
 import { orderPaid } from '../../support/events.js'
 import { FakeClock, START } from '../../support/fake-clock.js'
@@ -28,10 +30,13 @@ beforeEach(() => {
   table.on(UpdateItemCommand, TURNS).resolves(turnIn(0))
 })
 
-const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' })
-
 /** Delivers one event to a handler that fails, in a function with a timeout of 30 seconds. */
-async function deliver(receipt: Parameters<typeof receivedBatch>[1], clock = new FakeClock()) {
+async function deliver(
+  receipt: Parameters<typeof receivedBatch>[1],
+  clock = new FakeClock(),
+  effects: 'repeatable' | 'outside' = 'repeatable',
+) {
+  const mail = defineConsumer('Mail', { events: [orderPaid], effects })
   const starts: number[] = []
   const onError = vi.fn()
   const OrderPaid = () => {
@@ -92,6 +97,20 @@ it('retries the first failure of an event that has waited for longer than `giveU
 
 it("makes a failure final after half of the queue's retention", async () => {
   expect(await deliver({ sent: 8 * DAY })).toMatchObject({ starts: [0], errors: 1, isDead: true })
+})
+
+it('hands back the duplicate of an event that is waiting for its turn, and counts no failure', async () => {
+  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
+  vi.stubEnv('OUTBOX_CONSUMER_NAME', 'Mail')
+  const Item = marshall({
+    [INBOX_ATTRIBUTE.effectStatus]: 'INPROGRESS',
+    [INBOX_ATTRIBUTE.inProgressUntil]: Date.now() + DAY * 1000,
+  })
+  table
+    .on(PutItemCommand)
+    .rejects(Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item }))
+  expect(await deliver({}, new FakeClock(), 'outside')).toEqual({ ...HANDED_BACK, waits: [15] })
+  expect(table.commandCalls(UpdateItemCommand)).toEqual([])
 })
 
 it('does not use a turn whose response came late', async () => {
