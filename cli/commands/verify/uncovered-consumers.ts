@@ -14,7 +14,11 @@ import type { Deployment } from '../shared/deployment/deployment.js'
 import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
-import { findOtherRules, findOtherSubscribers } from '../shared/deployment/listeners.js'
+import {
+  findOtherRules,
+  findOtherSubscribers,
+  withoutRetiredTargets,
+} from '../shared/deployment/listeners.js'
 import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { listUnlistedSources, withRowSources } from '../shared/deployment/row-sources.js'
 import { mayTakeSources } from '../shared/deployment/sources.js'
@@ -67,7 +71,7 @@ export async function findUncoveredConsumers(
     gaps: unlisted.map(({ gap }) => gap),
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
     wrongSources,
-    plainRules: (await findOtherRules(deployment, search.routes)).filter(({ isEnabled }) => isEnabled).length,
+    plainRules: withoutRetiredTargets(await findOtherRules(deployment, search.routes)).length,
     plainSubscribers: await countPlainSubscribers(deployment, search.routes),
   }
 }

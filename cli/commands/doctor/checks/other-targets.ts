@@ -10,7 +10,11 @@ import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { asRulePattern } from '../../shared/deployment/deployed-route.js'
 import { findProvenConsumers } from '../../shared/deployment/find-consumers.js'
-import { findOtherRules, findOtherSubscribers } from '../../shared/deployment/listeners.js'
+import {
+  findOtherRules,
+  findOtherSubscribers,
+  withoutRetiredTargets,
+} from '../../shared/deployment/listeners.js'
 import { CONCURRENT_CONSUMERS } from '../../shared/deployment/routes.js'
 import { mayTakeSources } from '../../shared/deployment/sources.js'
 import { type Answer, type Check, ok, unknown, warning } from '../check.js'
@@ -27,11 +31,15 @@ export const otherRules: Check = {
     // After `migration: 'publish'`, the check `migration` reports the rules that are left.
     if (classic === undefined || migration === 'publish' || consumers === undefined) return []
     const { routes } = await findProvenConsumers(context, context.options)
-    const rules = (await findOtherRules(context, routes)).filter(({ isEnabled }) => isEnabled)
+    const rules = withoutRetiredTargets(await findOtherRules(context, routes))
     const findings: Answer[] = []
-    for (const { name, pattern, targets = [] } of rules)
+    for (const { name, pattern, isEnabled, targets = [] } of rules)
       for (const { Arn = '' } of targets)
-        findings.push(await addUncovered(ofRule(name, Arn), pattern, Arn, context))
+        findings.push(
+          isEnabled
+            ? await addUncovered(ofRule(name, Arn), pattern, Arn, context)
+            : ofDisabledRule(name, Arn),
+        )
     const denied = rules.filter(({ targets }) => targets === undefined)
     if (denied.length > 0)
       findings.push(
@@ -42,6 +50,13 @@ export const otherRules: Check = {
       )
     return findings.length > 0 ? findings : ok('none')
   },
+}
+
+function ofDisabledRule(name: string, busArn: string): Answer {
+  return warning(
+    `${name} is disabled, so it forwards no events to ${nameOf(busArn)}`,
+    'enable it, and send the events that it missed (docs/verify.md#a-consumer-on-another-bus). If nobody needs the rule, delete it',
+  )
 }
 
 /** https://docs.aws.amazon.com/lambda/latest/dg/invocation-async-error-handling.html */

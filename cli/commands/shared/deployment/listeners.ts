@@ -2,6 +2,7 @@
 
 import type { Rule, Target } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
+import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { parseSources } from '../../../../lib/environment.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
@@ -94,6 +95,21 @@ export async function findOtherRules(
   return rules
     .map((rule) => ({ ...rule, targets: rule.targets?.filter(({ Arn }) => !hasQueue(routes, Arn)) }))
     .filter(({ targets, isOfConsumer }) => (targets === undefined ? !isOfConsumer : targets.length > 0))
+}
+
+/** Whether a rule's target is another bus. An API destination's ARN has the service `events` too. */
+export function isBusTarget({ Arn = '' }: Target): boolean {
+  return Arn.includes(':event-bus/') || isCustomBusArn(Arn)
+}
+
+/**
+ * The rules that `doctor` and `verify` report. A move to a consumer ends with a disabled rule, so such a rule is left out.
+ * But a bus cannot become a consumer, so a disabled rule stays with its buses, or if its targets cannot be listed.
+ */
+export function withoutRetiredTargets(rules: readonly BusRule[]): BusRule[] {
+  return rules
+    .map((rule) => (rule.isEnabled ? rule : { ...rule, targets: rule.targets?.filter(isBusTarget) }))
+    .filter(({ targets }) => targets?.length !== 0)
 }
 
 /** This account's subscribers on the outbox's bus whose target is none of these consumers. @throws the SDK's error */

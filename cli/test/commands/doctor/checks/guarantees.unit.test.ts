@@ -214,6 +214,18 @@ describe('other rules', () => {
     expect(await run('other rules', { rules })).toEqual({ text: 'ok none', calls: 4 })
   })
 
+  it.each<[string | Error, RegExp]>([
+    [
+      arn('events', 'event-bus/company'),
+      /^warning off is disabled, so it forwards no events to .*company → /,
+    ],
+    [arn('events', 'api-destination/crm/1'), /^ok none$/],
+    [DENIED, /^unknown Cannot list the targets of off\./],
+  ])('reports a disabled rule with the target %s only if it may forward to a bus', async (target, line) => {
+    const rules = [[{ Name: 'off', State: 'DISABLED' }, target]] as const
+    expect((await run('other rules', { rules })).text).toMatch(line)
+  })
+
   it("lists a rule that takes only one of the outbox's further sources, and does not call that source foreign", async () => {
     const rules = [[{ Name: 'old', EventPattern: '{"source":["post"]}' }, fn]] as const
     expect((await run('other rules', { rules })).text).toMatch(/^warning old [^→]*destination → /)
