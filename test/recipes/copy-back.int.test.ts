@@ -1,5 +1,6 @@
 // test/docs/procedures runs the runbook's call on a running app.
 
+import type { DescribeTableOutput } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { copyBack } from '../../examples/recipes/copy-back/copy-back.js'
@@ -12,9 +13,16 @@ const TEAPOT = { pk: 'PRODUCT#teapot', sk: 'PRODUCT' }
 
 async function setUp(oldItems: object[], liveItems: object[], keys?: Options['keys']) {
   const layout = keys && { keys, ttlAttribute: 'expiresAt' }
-  const { tableName: backupName } = await engine.table(layout)
   const { tableName, client, sent } = await engine.table(layout)
+  const { tableName: backupName } = await engine.table(layout)
   const db = DynamoDBDocument.from(client)
+  // The engine can give both tables the same time. On AWS, the live table is older.
+  db.middlewareStack.add((next) => async (request) => {
+    const response = await next(request)
+    const { Table } = response.output as DescribeTableOutput
+    if (Table?.TableName === tableName) Table.CreationDateTime = new Date('2020-01-01')
+    return response
+  })
   for (const Item of oldItems) await db.put({ TableName: backupName, Item })
   for (const Item of liveItems) await db.put({ TableName: tableName, Item })
   sent.length = 0
@@ -29,7 +37,7 @@ async function setUp(oldItems: object[], liveItems: object[], keys?: Options['ke
   }
   const readLive = async () =>
     (await db.scan({ TableName: tableName })).Items?.map(({ obRevision: _, ...item }) => item)
-  return { run, readLive, sent, db, tableName }
+  return { run, readLive, sent, db, tableName, backupName }
 }
 
 it('only prints the changes without `write`, and changes nothing in a second run', async () => {
@@ -38,7 +46,7 @@ it('only prints the changes without `write`, and changes nothing in a second run
     [{ ...TEAPOT, price: 0, stock: 4 }],
   )
   expect(await run()).toMatch(/price: 0.* becomes .*price: 20.*\nItems to change: 1$/)
-  expect(sent).toEqual(['Scan', 'GetItem'])
+  expect(sent).toEqual(['DescribeTable', 'DescribeTable', 'Scan', 'GetItem'])
   expect(await run({ write: true })).toContain('Items changed: 1')
   expect(await readLive()).toEqual([{ ...TEAPOT, price: 20, stock: 4 }])
   expect(await run({ write: true })).toBe('Items changed: 0')
@@ -89,10 +97,18 @@ it('refuses the live table as its copy', async () => {
   await expect(run({ backupName: tableName })).rejects.toThrow('Set `backupName` to the copy')
 })
 
+it('refuses swapped tables before it reads or writes an item', async () => {
+  const { run, sent, tableName, backupName } = await setUp([], [TEAPOT])
+  await expect(run({ tableName: backupName, backupName: tableName, write: true })).rejects.toThrow(
+    'Set `backupName` to the copy, which is the newer table',
+  )
+  expect(sent).toEqual(['DescribeTable', 'DescribeTable'])
+})
+
 it('reads no live item that `select` leaves out, and fails if it chooses none', async () => {
   const { run, sent } = await setUp([TEAPOT], [])
   await expect(run({ write: true, select: () => false })).rejects.toThrow('`select` chose no item')
-  expect(sent).toEqual(['Scan'])
+  expect(sent).toEqual(['DescribeTable', 'DescribeTable', 'Scan'])
 })
 
 it("brings back the outbox's and the inbox's items only on request, and changes none that exist", async () => {

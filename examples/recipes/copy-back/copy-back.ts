@@ -1,4 +1,5 @@
 import { inspect } from 'node:util'
+import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
 import { type DynamoDBDocumentClient, type NativeAttributeValue, paginateScan } from '@aws-sdk/lib-dynamodb'
 import { isOutboxKey, Outbox } from 'serverless-outbox'
 
@@ -28,7 +29,10 @@ const show = (item?: Item): string =>
 export async function copyBack(options: CopyBackOptions): Promise<void> {
   const { client, tableName, backupName, keys, select, repair, withOutboxItems, write } = options
   const { partitionKey, sortKey } = keys ?? { partitionKey: 'pk', sortKey: 'sk' }
-  if (tableName === backupName) throw new Error('Set `backupName` to the copy, and not to the live table')
+  const createdAt = async (TableName: string): Promise<number> =>
+    Number((await client.send(new DescribeTableCommand({ TableName }))).Table?.CreationDateTime)
+  if (tableName === backupName || (await createdAt(backupName)) < (await createdAt(tableName)))
+    throw new Error('Set `backupName` to the copy, which is the newer table, and `tableName` to the live one')
   const outbox = new Outbox({ client, tableName, keys, source: 'repair' }) // It publishes nothing.
   let selected = 0
   let changed = 0

@@ -90,6 +90,10 @@ export async function repairDamagedItems(service: Service): Promise<void> {
   cloud.policies.addToResource(arnOf(copy), [
     { Effect: 'Allow', Principal: '*', Action: 'dynamodb:Scan', Resource: '*' },
   ])
+  for (const name of [table, copy])
+    cloud.policies.addToResource(arnOf(name), [
+      { Effect: 'Allow', Principal: '*', Action: 'dynamodb:DescribeTable', Resource: '*' },
+    ])
   // The copy has neither these sales nor the deadline.
   await placePaidOrders(2)
   await placeUnpaidOrder()
