@@ -1,5 +1,5 @@
 import type { Printer, Report } from '../operation.js'
-import { outboxCommand } from '../printed-command.js'
+import { inlineCommand, outboxCommand } from '../printed-command.js'
 import { listFirst, plural, printable, shellWord, textTable } from '../text.js'
 import { dropCommand } from './consumer-result.js'
 import type { ReconciledConsumer } from './reconciler.js'
@@ -11,14 +11,17 @@ import type { Findings } from './verify.js'
 const MAX_LISTED = 50
 const MAX_EARLIER_LISTED = 5
 
-type Reported = Pick<Findings, 'verification' | 'missed' | 'unwanted' | 'plainRules' | 'plainSubscribers'>
+type Reported = Pick<
+  Findings,
+  'verification' | 'missed' | 'unwanted' | 'plainRules' | 'plainSubscribers' | 'forwardingRules'
+>
 
 export function verifyReport(findings: Reported): Report {
   const { verification, missed } = findings
   const { missing, errors } = verification
   return {
     json: verification,
-    lines: [...findingLines(findings, resendLines(verification)), ...conclusion(verification)],
+    lines: [...findingLines(findings, resendLines(verification)), ...conclusion(findings)],
     hints: section(
       'If you have dealt with an event by hand, drop it before you resend. For example:',
       missed.flatMap(dropLines),
@@ -68,7 +71,7 @@ function resendLines({ since, until, consumers }: Verification): string[] {
 
 /** The loss and its repair come first. Each section ends with an empty line. */
 function findingLines(findings: Reported, repair: readonly string[] = []): string[] {
-  const { verification, unwanted } = findings
+  const { verification, unwanted, forwardingRules = [] } = findings
   const { since, until, events, stacks, consumers, foreignConsumers = [], gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
@@ -98,6 +101,10 @@ function findingLines(findings: Reported, repair: readonly string[] = []): strin
     section(
       "These were not checked, because they have no rule or subscriber for this outbox's sources on its bus. Check them with `doctor` here. If they take another outbox's events, run `verify` on its stack:",
       foreignConsumers,
+    ),
+    section(
+      `These rules forward events to another bus, where \`verify\` does not look for consumers. To check such a consumer in this account and Region, run ${inlineCommand('verify --consumer <name> --consumer-stack <stack>')}:`,
+      forwardingRules,
     ),
   ]
   return sections.flatMap((lines) => (lines.length === 0 ? [] : [...lines.map(printable), '']))
@@ -197,22 +204,26 @@ function formerLines({ name, withFormerEffects }: ConsumerResult): string[] {
   return withFormerEffects === 0 ? [] : [`${name}, ${plural(withFormerEffects, 'event')}`]
 }
 
-function conclusion(verification: Verification): string[] {
-  const { missing, complete, errors, consumers } = verification
+function conclusion(findings: Reported): string[] {
+  const { missing, complete, errors, consumers } = findings.verification
   if (missing > 0) return [`${plural(missing, 'event')} ${missing === 1 ? 'is' : 'are'} missing.`]
   if (errors.length > 0) return ['The check failed, so events may be missing.']
   const doubt = complete ? [] : ['Found no missing event, but could not account for everything.']
   const hasCheckedAny = consumers.some(({ counts }) => Object.values(counts).some((count) => count > 0))
-  if (!hasCheckedAny) return [...doubt, printable(`There was nothing to check: ${whyNothing(verification)}`)]
+  if (!hasCheckedAny) return [...doubt, printable(`There was nothing to check: ${whyNothing(findings)}`)]
   return complete ? ['Every published event is accounted for.'] : doubt
 }
 
-function whyNothing({ events, consumers }: Verification): string {
-  const otherStack = "To check another service's events, pass the publisher's stack as --stack."
-  if (consumers.length === 0) return `found no consumer of this outbox. ${otherStack}`
+function whyNothing({ verification: { events, consumers }, forwardingRules = [] }: Reported): string {
+  const otherBus =
+    forwardingRules.length === 0
+      ? ''
+      : 'To check a consumer on a bus to which you forward events, pass both --consumer and --consumer-stack. '
+  const elsewhere = `${otherBus}To check another service's events, pass the publisher's stack as --stack.`
+  if (consumers.length === 0) return `found no consumer of this outbox. ${elsewhere}`
   if (events === 0)
     return "the table has no published event in this range. Use --since to look further back, up to the outbox's `retention`."
-  return `no event in this range is for ${listFirst(consumers.map(({ name }) => name))}. Use --since to look further back. ${otherStack}`
+  return `no event in this range is for ${listFirst(consumers.map(({ name }) => name))}. Use --since to look further back. ${elsewhere}`
 }
 
 const RECORDS_ONLY: string =

@@ -17,6 +17,7 @@ import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
 import {
   findOtherRules,
   findOtherSubscribers,
+  isBusTarget,
   withoutRetiredTargets,
 } from '../shared/deployment/listeners.js'
 import type { ConsumerRoute } from '../shared/deployment/routes.js'
@@ -49,6 +50,7 @@ interface Uncovered {
   /** These gaps leave no consumer unchecked. */
   readonly wrongSources: string[]
   readonly plainRules?: number
+  readonly forwardingRules?: string[]
   readonly plainSubscribers?: number
 }
 
@@ -66,12 +68,14 @@ export async function findUncoveredConsumers(
   const reported = [...scope.covered.subscriptions, ...scope.covered.unread, ...unlisted].map(
     ({ name }) => name,
   )
+  const rules = withoutRetiredTargets(await findOtherRules(deployment, search.routes))
   return {
     foreign: [...routes, ...unread].map(({ name }) => name).filter((name) => !reported.includes(name)),
     gaps: unlisted.map(({ gap }) => gap),
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
     wrongSources,
-    plainRules: withoutRetiredTargets(await findOtherRules(deployment, search.routes)).length,
+    plainRules: rules.length,
+    forwardingRules: rules.filter(({ targets }) => targets?.some(isBusTarget)).map(({ name }) => name),
     plainSubscribers: await countPlainSubscribers(deployment, search.routes),
   }
 }

@@ -75,7 +75,7 @@ export const UNKNOWN_REASONS = {
   },
   noDeployedRule: {
     sentence: "No stack that was read has an enabled rule for the events on the outbox's bus",
-    next: "Name the rule's stack with --consumer-stack",
+    next: "Name the rule's stack with --consumer-stack. For a forwarded event, see docs/verify.md#a-consumer-on-another-bus",
   },
   handlersUnknown: {
     sentence: 'The deployment does not say which types have a handler',

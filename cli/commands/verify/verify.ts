@@ -44,6 +44,8 @@ export interface Findings {
   readonly plainRules?: number
   /** The same for the subscribers of a custom bus. */
   readonly plainSubscribers?: number
+  /** The names of the plain rules that forward the events to another bus. */
+  readonly forwardingRules?: readonly string[]
 }
 
 /** `select` throws if the outbox's stack or rows cannot be read. A consumer's failure goes into `errors`. */
@@ -122,6 +124,7 @@ async function reconcile(
     uncheckedInApp: [...uncheckedInApp].sort(),
     plainRules: others.plainRules,
     plainSubscribers: others.plainSubscribers,
+    forwardingRules: others.forwardingRules,
   }
 }
 

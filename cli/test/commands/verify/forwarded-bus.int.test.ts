@@ -86,6 +86,26 @@ function commandsOnPage(): string[] {
 await cloud.clock.advance('6m')
 await publish('forwarded')
 
+it.each(['verify', 'verify --consumer-stack Billing'])(
+  '`%s` names the rule, and the two flags that check a consumer behind it',
+  async (command) => {
+    const { code, text, last } = await outbox(command)
+    expect(text).toMatch(
+      /^These rules forward .*`outbox verify --consumer <name> --consumer-stack <stack> --stack Shop .*\n +to-billing\n\n/m,
+    )
+    expect(last).toMatch(/^There was nothing to check.*pass both --consumer and --consumer-stack/)
+    expect(code).toBe(0)
+  },
+)
+
+it("the page's `verify` checks the consumer on the other bus", async () => {
+  const [verify = ''] = commandsOnPage().filter((command) => command.startsWith('verify '))
+  const { text, last } = await outbox(verify)
+  expect(text).toMatch(/^Invoices +1 handled$/m)
+  expect(text).not.toContain('These rules forward')
+  expect(last).toBe('Every published event is accounted for.')
+})
+
 describe('if the forwarding rule is disabled', () => {
   beforeAll(async () => {
     await events.disableRule({ Name: 'to-billing', EventBusName: 'shop' })
@@ -102,6 +122,13 @@ describe('if the forwarding rule is disabled', () => {
 
   it('verify still says that it has not checked that rule', async () => {
     expect((await outbox('verify')).text).toContain(', but not for the targets of 1 plain rule.')
+  })
+
+  it('verify cannot tell what happened to the event, and does not only ask for the stack that it was given', async () => {
+    const { code, text } = await outbox('verify --consumer Invoices --consumer-stack Billing')
+    expect(text).toMatch(/^Invoices +1 handled, 1 unknown$/m)
+    expect(text).toMatch(/Invoices, 1 event: .*docs\/verify.md#a-consumer-on-another-bus/)
+    expect(code).toBe(0)
   })
 
   it("the page's replay sends the event that was not forwarded", async () => {
