@@ -49,6 +49,8 @@ export interface Plan {
   readonly files: readonly PlannedFile[]
   /** The schema files that cannot be compared because of their encoding. */
   readonly encodingErrors: readonly EncodingError[]
+  /** The paths of the schema files that hold no JSON object, such as after a merge conflict. */
+  readonly damagedFiles: readonly string[]
   /** The events whose published contract has another `aggregateType`. `change` reads `from "A" to "B"`. */
   readonly aggregateChanges: readonly { readonly event: Judgement; readonly change: string }[]
 }
@@ -58,6 +60,7 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
   const events: Judgement[] = []
   const files: PlannedFile[] = []
   const encodingErrors: EncodingError[] = []
+  const damagedFiles: string[] = []
   const aggregateChanges: Plan['aggregateChanges'][number][] = []
   const names = new Set(await list(folder))
   for (const contract of contracts) {
@@ -66,6 +69,8 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
     assertFits(file.schema, text)
     const published = await read(folder, file.schema)
     if (published instanceof EncodingError) encodingErrors.push(published)
+    if (typeof published === 'string' && !isPlainObject(parseJson(published)))
+      damagedFiles.push(join(folder, file.schema))
     const judged = judge(contract, text, published)
     const warnings = [
       ...(judged.state === 'new' ? rejectedVersion(contract, contracts, names) : judged.warnings),
@@ -82,7 +87,7 @@ export async function planContracts(contracts: readonly Contract[], folder: stri
     names.add(file.schema)
   }
   files.push(planned('index.ts', indexFile(names), await read(folder, 'index.ts')))
-  return { folder, events, files, encodingErrors, aggregateChanges }
+  return { folder, events, files, encodingErrors, damagedFiles, aggregateChanges }
 }
 
 /** The published schema of the newest version before this contract's, if there is one. */

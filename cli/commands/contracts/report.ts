@@ -18,6 +18,8 @@ export function failureOf(
 ): string | undefined {
   const [undecodable] = plan.encodingErrors
   if (undecodable !== undefined && force !== true) return undecodable.message
+  if (plan.damagedFiles.length > 0 && force !== true)
+    return `${check === true ? '' : 'Nothing was written. '}${adviseRestore(plan.damagedFiles)}`
   const broken = plan.events.filter(({ compatible }) => !compatible)
   const names = broken.map(eventName).join(', ')
   const fix = adviseFix(broken, plan)
@@ -30,6 +32,13 @@ export function failureOf(
     ? ' Keep formatters such as Prettier out of that folder, because this check compares the text.'
     : ''
   return `Out of date. Run \`outbox contracts ${shellWord(module)} --out ${shellWord(out)}\` and commit what it writes.${formatters}`
+}
+
+/** A new version would not help, because the damaged file would stay in the folder. */
+function adviseRestore(paths: readonly string[]): string {
+  return paths.length === 1
+    ? `${paths[0]} is not a JSON Schema. Restore the published file, for example from git.`
+    : `${paths.join(', ')} are not JSON Schemas. Restore the published files, for example from git.`
 }
 
 function adviseFix(broken: readonly Judgement[], { aggregateChanges }: Plan): string {

@@ -97,6 +97,25 @@ describe('outbox contracts', () => {
     })
   })
 
+  it.each([
+    ['merge markers', (text: string) => `<<<<<<< HEAD\n${text}=======\n${text}>>>>>>> main\n`],
+    ['a trailing comma', (text: string) => text.replace(/\n}\n$/, ',\n}\n')],
+    ['no content', () => ''],
+    ['JSON that is no object', () => '[]'],
+  ])('advises restoring a schema file with %s, and not a new version', async (_, damage) => {
+    const { folder, event, contracts, files } = await setUp()
+    const module = await event('OrderPaid', 1, PAID)
+    await contracts(module)
+    const written = await files()
+    const path = join(folder, 'contracts', 'OrderPaid.v1.schema.json')
+    await writeFile(path, damage(await readFile(path, 'utf8')))
+    const advice = `${path} is not a JSON Schema. Restore the published file, for example from git.\n`
+    expect(await contracts(module, '--check')).toMatchObject({ code: 1, error: advice })
+    expect(await contracts(module)).toMatchObject({ code: 1, error: `Nothing was written. ${advice}` })
+    expect(await contracts(module, '--force')).toMatchObject({ code: 0 })
+    expect(await files()).toEqual(written)
+  })
+
   it('advises undoing a changed aggregateType, and warns if a new version keeps the change', async () => {
     const { event, module, contracts } = await setUp()
     const renamed = async (version: number): Promise<string> =>
