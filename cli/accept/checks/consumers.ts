@@ -74,13 +74,20 @@ export const CONSUMER_CHECKS: readonly Check[] = [
   {
     id: 'consumer-fifo',
     kind: 'requirement',
-    assumption: 'A rule whose message group is a path into the event delivers to a FIFO consumer.',
+    assumption:
+      "A rule whose message group is a path into the event delivers to a FIFO consumer, with the aggregate's ID as the group.",
     dependents: ['lib/cdk/consumer/rule.ts'],
     expected: '3 handled',
     run: async (context) => {
       await delivering(context)
-      const events = await commit(context, 'Main', { aggregateType: 'Fifo', aggregateId: 'fifo', events: 3 })
-      return `${(await effectsOf(context, events)).length} handled`
+      const aggregateId = 'fifo'
+      const events = await commit(context, 'Main', { aggregateType: 'Fifo', aggregateId, events: 3 })
+      const effects = await effectsOf(context, events)
+      const handled = `${effects.length} handled`
+      // If EventBridge took the path as plain text, the events would arrive too, but all aggregates would share a group.
+      const wrong = effects.find(({ group }) => group !== aggregateId)
+      if (wrong === undefined) return handled
+      return `${handled}, but the message group was ${wrong.group ?? 'missing'} instead of the aggregate's ID`
     },
   },
   {

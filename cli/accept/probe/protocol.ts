@@ -108,6 +108,8 @@ export interface SwitchRequest {
 export interface Effect {
   readonly eventId: string
   readonly at: number
+  /** The group of the event's message. Only a FIFO queue has groups. */
+  readonly group?: string
 }
 
 /** If a message has this attribute, the consumer writes `RECEIPT#<messageId>` when it has finished with it. */

@@ -91,8 +91,15 @@ function newEvent(planned: PlannedTransaction, now: number): OutboxEvent {
   return DEFINITIONS[aggregateType].create({ aggregateId, data: { text }, ...position })
 }
 
+interface QueueRecord {
+  readonly messageId: string
+  readonly body: string
+  readonly attributes?: { readonly MessageGroupId?: string }
+  readonly messageAttributes?: object
+}
+
 export interface QueueBatch {
-  readonly Records: readonly { readonly messageId: string; readonly messageAttributes?: object }[]
+  readonly Records: readonly QueueRecord[]
 }
 
 export type QueueHandler = (batch: QueueBatch, context: InvocationContext) => Promise<unknown>
@@ -105,10 +112,17 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
       name === process.env[ENVIRONMENT.consumerName] && isOrdered === (order !== undefined),
   )
   if (definition === undefined) throw new TypeError('This probe is not one of the recording consumers.')
-  const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, recordEffect]))
+  // A handler does not get its message, so it looks for it in the running invocation's batch.
+  let records: readonly QueueRecord[] = []
+  const handle = (event: ConsumedEvent, tx: Transaction): void => {
+    const record = records.find(({ body }) => body.includes(event.eventId))
+    recordEffect(event, tx, record?.attributes?.MessageGroupId)
+  }
+  const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, handle]))
   const consume = createConsumer(definition, handlers, { client })
   const TableName = process.env[ENVIRONMENT.inboxTableName]
   return async (batch, context) => {
+    records = batch.Records
     const response = await consume(batch, context)
     const failed = response.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier)
     for (const { messageId, messageAttributes = {} } of batch.Records)
@@ -119,10 +133,10 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
 }
 
 /** Deliberately not idempotent: an event that is handled twice is listed twice. */
-function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction): void {
+function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction, group?: string): void {
   if ((data as { readonly text?: string }).text === FAILING_TEXT)
     throw new RetryLaterError('Failing', { seconds: GIVE_UP_SECONDS })
-  const effect: Effect = { eventId, at: Date.now() }
+  const effect: Effect = { eventId, at: Date.now(), ...(group !== undefined && { group }) }
   tx.update({
     Key: itemKey('EFFECTS', aggregateId),
     UpdateExpression: 'SET #effects = list_append(if_not_exists(#effects, :none), :effect)',
