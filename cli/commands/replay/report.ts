@@ -81,7 +81,8 @@ function dryRunReport({ plan, source, tallied, unreadObjects, publisherWarning }
       'Nothing was sent.',
       ...(isNothing ? [nothingFound(plan, tallied)] : []),
       ...(events === 0 ? nothingWanted(plan, leftOut) : []),
-    ].concat(publisherWarning ?? []),
+      ...publisherLines(publisherWarning, events === 0),
+    ],
     isFailed: (isNothing && plan.filters.eventId !== undefined) || (malformed > 0 && !plan.skipMalformed),
   }
 }
@@ -100,7 +101,7 @@ function resultReport(
   if (plan.subscribed && sent > 0) warnings.push(MAY_IGNORE)
   if (isNothing) warnings.push(nothingFound(plan, progress))
   if (hasTriedNone) warnings.push(...nothingWanted(plan, leftOut))
-  if (publisherWarning !== undefined) warnings.push(publisherWarning)
+  warnings.push(...publisherLines(publisherWarning, hasTriedNone))
   // A replay that EventBridge has ended cannot be resumed.
   const isOver = state === 'done' || (state === 'failed' && plan.from === 'event-bridge')
   if (!isOver) warnings.push(resumeHint(record.id, options))
@@ -114,6 +115,14 @@ function resultReport(
     warnings,
     isFailed: state !== 'done' || failed > 0 || isMissing,
   }
+}
+
+/** If the replay has events to send, its stack may be right, because a rule can forward them to the consumer's bus. */
+function publisherLines(warning: string | undefined, hasNothingToSend: boolean): string[] {
+  if (warning === undefined) return []
+  return hasNothingToSend
+    ? [`${warning}. If its events come from another service, pass the publisher's stack as --stack.`]
+    : [warning]
 }
 
 /** The `--json` output. */

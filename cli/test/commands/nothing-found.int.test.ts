@@ -148,17 +148,30 @@ it.each([
   ['Repair', '--subscribed --yes', 'done: 0 sent'],
   ['Tracking', '--subscribed --yes', 'done: 0 sent'],
   ['Repair', '--type Cancelled --yes', 'done: 0 sent'],
-  ['Repair', '--dry-run', 'Nothing was sent.'],
+  ['Repair', '--subscribed --dry-run', 'Nothing was sent.'],
 ])(
-  "a replay to %s with %s on the consumer's own stack says that it has no rule there",
+  "a replay to %s with %s on the consumer's own stack says that it has no rule there, and names the fix",
   async (name, flags, result) => {
     const { code, text, last } = await outbox(`replay --since 1h --to ${name} ${flags} --stack Stock`)
     const warning = `${name} has no rule or subscriber for this outbox's sources on this outbox's bus`
     expect(text).toMatch(RegExp(`^warning +${warning}.*${result}`, 'ms'))
-    expect(last).toContain(warning)
+    expect(last).toBe(
+      `${warning}. If its events come from another service, pass the publisher's stack as --stack.`,
+    )
     expect(code).toBe(0)
   },
 )
+
+// A consumer on a bus to which the events are forwarded has no rule either, and then the stack is right.
+it.each([
+  ['--dry-run', /^all +1$/m],
+  ['--yes', /done: 1 sent/],
+])('a replay with %s that has an event to send does not advise another stack', async (flag, result) => {
+  const { code, text, last } = await outbox(`replay --since 1h --to Tracking ${flag} --stack Stock`)
+  expect(text).toMatch(result)
+  expect(last).toBe("Tracking has no rule or subscriber for this outbox's sources on this outbox's bus")
+  expect(code).toBe(0)
+})
 
 it("verify says that it has not checked a plain rule, if one takes the outbox's events", async () => {
   expect((await outbox('verify --stack Shop')).text).toMatch(
