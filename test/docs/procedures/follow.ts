@@ -1,17 +1,12 @@
 // Reads a procedure from its page, and takes its steps on the running app.
 
-import { readFileSync } from 'node:fs'
 import { expect } from 'vitest'
 import { signIn } from '../../../cli/test/commands/set-up.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { shellLines, shellWords } from '../../support/docs/shell.js'
 import { cloud, deploy, version, write } from './running-app.js'
 import type { Version } from './set-up.js'
-
-function sectionOf(page: string, heading: string): string {
-  const sections = readFileSync(page, 'utf8').split(/^#+ /m)
-  return sections.find((text) => text.startsWith(`${heading}\n`)) ?? ''
-}
+import { sectionOf, stepsOf } from './steps.js'
 
 /** The commands in blocks and in the text. The runbook leaves out `npx`. */
 function commandsOf(text: string): string[] {
@@ -94,7 +89,7 @@ export interface Reading {
 export async function follow(page: string, heading: string, reading: Reading = {}): Promise<string> {
   const { changes = [], byHand = {}, fill = (command) => command, until = /./ } = reading
   const section = sectionOf(page, heading)
-  const steps = section.match(/^( *)\d+\. .*\n(?:(?:\1 +.*)?\n)*/gm) ?? [section]
+  const steps = stepsOf(section)
   expect(commandsOf(section)).not.toEqual([])
   const lastDeployment = steps.findLast((step) => step.includes('npx cdk deploy'))
   const remaining = [...changes]

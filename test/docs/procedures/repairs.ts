@@ -44,8 +44,8 @@ const arnOf = (table: string) => `arn:aws:dynamodb:${cloud.region}:${cloud.accou
 
 /** Returns undefined for a text that needs another name, because that command does not apply. */
 function fillIn(text: string, names: Names): string | undefined {
-  const filled = text.replace(/<([\w ]+)>/g, (placeholder, name) => names[name] ?? placeholder)
-  return /<[\w ]+>/.test(filled) ? undefined : filled
+  const filled = text.replace(/<([\w /]+)>/g, (placeholder, name) => names[name] ?? placeholder)
+  return /<[\w /]+>/.test(filled) ? undefined : filled
 }
 
 /** Runs a step's `aws` commands as an administrator. */
