@@ -4,6 +4,7 @@ import type { DescribeTableOutput } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { copyBack } from '../../examples/recipes/copy-back/copy-back.js'
+import { CHECKPOINT_PREFIX } from '../../lib/store/layout.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 
 type Options = Parameters<typeof copyBack>[0]
@@ -122,4 +123,11 @@ it("brings back the outbox's and the inbox's items only on request, and changes 
   expect(await readLive()).toEqual([published])
   await run({ write: true, withOutboxItems: true })
   expect(new Set(await readLive())).toEqual(new Set([published, ...deleted]))
+})
+
+it("leaves out the hourly check's checkpoint, which a writer's role may not write", async () => {
+  const row = { pk: 'OUTBOX#Order#1', sk: 'a', obStatus: 'PENDING' }
+  const { run, readLive } = await setUp([{ pk: `${CHECKPOINT_PREFIX}Shop#eu-west-1`, sk: 'a' }, row], [])
+  expect(await run({ write: true, withOutboxItems: true })).toMatch(/Items changed: 1$/)
+  expect(await readLive()).toEqual([row])
 })

@@ -42,6 +42,7 @@ export async function copyBack(options: CopyBackOptions): Promise<void> {
         throw new Error(`Set \`keys\` to the names of the key attributes of ${backupName}`)
       const isYours = !isOutboxKey(old[partitionKey])
       if (isYours ? !select(old) : !withOutboxItems) continue
+      if (String(old[partitionKey]).startsWith('OUTBOX-VERIFY#')) continue // Only `verify` may write it.
       selected += 1
       const Key = { [partitionKey]: old[partitionKey], ...(sortKey && { [sortKey]: old[sortKey] }) }
       const change = await outbox.transact(
