@@ -99,8 +99,15 @@ function newEvent(planned: PlannedTransaction, now: number): OutboxEvent {
   return DEFINITIONS[aggregateType].create({ aggregateId, data: { text }, ...position })
 }
 
+interface QueueRecord {
+  readonly messageId: string
+  readonly body: string
+  readonly attributes?: { readonly MessageGroupId?: string }
+  readonly messageAttributes?: object
+}
+
 export interface QueueBatch {
-  readonly Records: readonly { readonly messageId: string; readonly messageAttributes?: object }[]
+  readonly Records: readonly QueueRecord[]
 }
 
 export type QueueHandler = (batch: QueueBatch, context: InvocationContext) => Promise<unknown>
@@ -120,9 +127,16 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
       name === process.env[ENVIRONMENT.consumerName] && isOrdered === (order !== undefined),
   )
   if (definition === undefined) throw new TypeError('This probe is not one of the recording consumers.')
-  const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, recordEffect]))
+  // A handler does not get its message, so it looks for it in the running invocation's batch.
+  let records: readonly QueueRecord[] = []
+  const handle = (event: ConsumedEvent, tx: Transaction): void => {
+    const record = records.find(({ body }) => body.includes(event.eventId))
+    recordEffect(event, tx, record?.attributes?.MessageGroupId)
+  }
+  const handlers = Object.fromEntries(definition.events.map(({ type }) => [type, handle]))
   const consume = createConsumer(definition, handlers, { client })
   return async (batch, context) => {
+    records = batch.Records
     const response = await consume(batch, context)
     const failed = response.batchItemFailures.map(({ itemIdentifier }) => itemIdentifier)
     for (const { messageId, messageAttributes = {} } of batch.Records)
@@ -133,14 +147,14 @@ export function recordingConsumer(client: DynamoDBDocumentClient): QueueHandler 
 }
 
 /** Deliberately not idempotent: an event that is handled twice is listed twice. */
-function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction): void {
+function recordEffect({ eventId, aggregateId, data }: ConsumedEvent, tx: Transaction, group?: string): void {
   if ((data as { readonly text?: string }).text === FAILING_TEXT)
     throw new RetryLaterError('Failing', { seconds: GIVE_UP_SECONDS })
-  tx.update(appendEffect(aggregateId, eventId))
+  tx.update(appendEffect(aggregateId, eventId, group))
 }
 
-function appendEffect(id: string, eventId: string): Parameters<Transaction['update']>[0] {
-  const effect: Effect = { eventId, at: Date.now() }
+function appendEffect(id: string, eventId: string, group?: string): Parameters<Transaction['update']>[0] {
+  const effect: Effect = { eventId, at: Date.now(), ...(group !== undefined && { group }) }
   return {
     Key: itemKey('EFFECTS', id),
     UpdateExpression: 'SET #effects = list_append(if_not_exists(#effects, :none), :effect)',

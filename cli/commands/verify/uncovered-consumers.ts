@@ -14,7 +14,12 @@ import type { Deployment } from '../shared/deployment/deployment.js'
 import { periodsSince, type Subscription, wantsNow } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
 import { findForeignConsumers } from '../shared/deployment/foreign-consumers.js'
-import { findOtherRules, findOtherSubscribers } from '../shared/deployment/listeners.js'
+import {
+  findOtherRules,
+  findOtherSubscribers,
+  isBusTarget,
+  withoutRetiredTargets,
+} from '../shared/deployment/listeners.js'
 import type { ConsumerRoute } from '../shared/deployment/routes.js'
 import { listUnlistedSources, withRowSources } from '../shared/deployment/row-sources.js'
 import { mayTakeSources } from '../shared/deployment/sources.js'
@@ -45,6 +50,7 @@ interface Uncovered {
   /** These gaps leave no consumer unchecked. */
   readonly wrongSources: string[]
   readonly plainRules?: number
+  readonly forwardingRules?: string[]
   readonly plainSubscribers?: number
 }
 
@@ -62,12 +68,14 @@ export async function findUncoveredConsumers(
   const reported = [...scope.covered.subscriptions, ...scope.covered.unread, ...unlisted].map(
     ({ name }) => name,
   )
+  const rules = withoutRetiredTargets(await findOtherRules(deployment, search.routes))
   return {
     foreign: [...routes, ...unread].map(({ name }) => name).filter((name) => !reported.includes(name)),
     gaps: unlisted.map(({ gap }) => gap),
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
     wrongSources,
-    plainRules: (await findOtherRules(deployment, search.routes)).filter(({ isEnabled }) => isEnabled).length,
+    plainRules: rules.length,
+    forwardingRules: rules.filter(({ targets }) => targets?.some(isBusTarget)).map(({ name }) => name),
     plainSubscribers: await countPlainSubscribers(deployment, search.routes),
   }
 }

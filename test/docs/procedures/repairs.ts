@@ -44,8 +44,8 @@ const arnOf = (table: string) => `arn:aws:dynamodb:${cloud.region}:${cloud.accou
 
 /** Returns undefined for a text that needs another name, because that command does not apply. */
 function fillIn(text: string, names: Names): string | undefined {
-  const filled = text.replace(/<([\w ]+)>/g, (placeholder, name) => names[name] ?? placeholder)
-  return /<[\w ]+>/.test(filled) ? undefined : filled
+  const filled = text.replace(/<([\w /]+)>/g, (placeholder, name) => names[name] ?? placeholder)
+  return /<[\w /]+>/.test(filled) ? undefined : filled
 }
 
 /** Runs a step's `aws` commands as an administrator. */
@@ -90,6 +90,10 @@ export async function repairDamagedItems(service: Service): Promise<void> {
   cloud.policies.addToResource(arnOf(copy), [
     { Effect: 'Allow', Principal: '*', Action: 'dynamodb:Scan', Resource: '*' },
   ])
+  for (const name of [table, copy])
+    cloud.policies.addToResource(arnOf(name), [
+      { Effect: 'Allow', Principal: '*', Action: 'dynamodb:DescribeTable', Resource: '*' },
+    ])
   // The copy has neither these sales nor the deadline.
   await placePaidOrders(2)
   await placeUnpaidOrder()
