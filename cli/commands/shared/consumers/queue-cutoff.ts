@@ -114,18 +114,17 @@ async function readEarliestTry(context: QueueContext, consumer: Consumer): Promi
  */
 async function mayHaveUntriedMessage(
   context: QueueContext,
-  { name, queueUrl, functionName = '', hasHold, rateLimit }: Consumer,
+  { name, queueUrl, functionName = '', rateLimit }: Consumer,
   since: number,
 ): Promise<boolean> {
-  // An ordered consumer counts its early events in the same metric. Any other may have had a limit until just now.
-  if (hasHold) return false
+  if (rateLimit === undefined) return false
   const { held, crashes, throttles } = await readMetrics(
     context.clients,
     { from: since - MAX_WAIT_SECONDS * 1_000, to: context.clock.now() },
     {
       held: ownMetric(name, CONSUMER_METRIC.held, 'Sum'),
-      crashes: rateLimit && functionMetric(functionName, 'Errors', 'Sum'),
-      throttles: rateLimit && functionMetric(functionName, 'Throttles', 'Sum'),
+      crashes: functionMetric(functionName, 'Errors', 'Sum'),
+      throttles: functionMetric(functionName, 'Throttles', 'Sum'),
     },
   )
   return mayStillBeQueued(context, queueName(queueUrl), [...held, ...crashes, ...throttles])

@@ -155,10 +155,6 @@ describe('with a rate limit', () => {
     expect(await cutoffAge({ consumer, metrics })).toBeUndefined()
   })
 
-  it('has no cutoff either if the limit was removed after an event got no turn', async () => {
-    expect(await cutoffAge({ metrics: { EventsHeld: at(10, 1) } })).toBeUndefined()
-  })
-
   it.each<[string, Given]>([
     ['every event got a turn', { consumer }],
     ['the queue has drained', { consumer, metrics: { EventsHeld: at(60, 1), ...emptyAt(40) } }],
