@@ -1,5 +1,5 @@
 // Publishes when the user's code starts and ends, so that the local cloud can warn of mistakes in it. These channels are
-// internal. Their one subscriber is local/cloud/services/lambda/runtime/mistakes/outbox-runs.ts.
+// internal. Their subscribers are in local/cloud/services/lambda/runtime/mistakes/.
 // https://nodejs.org/api/diagnostics_channel.html
 
 import { channel } from 'node:diagnostics_channel'

@@ -33,7 +33,10 @@ import { userMapping } from './user-queue.js'
 export interface RateLimitProps {
   /** How many handlers may start in each `per`. It is a whole number, and at most 300 a second. */
   readonly events: number
-  /** From 1 second to 1 hour. The starts are spread evenly over that time, with 5% to spare. */
+  /**
+   * From 1 second to 1 hour. The starts are spread evenly over that time, with 5% to spare. A lower rate needs longer
+   * timeouts, so the rate must be at least 21 an hour for each consumer that shares it.
+   */
   readonly per: Duration
 }
 
@@ -159,7 +162,10 @@ function timeoutOf(fn: LambdaFunction): number {
   return finalNumber(fn, 'timeout') ?? seconds(LAMBDA_DEFAULT_TIMEOUT)
 }
 
-function validateProps({ events, per }: Partial<RateLimitProps>): string[] {
+function validateProps({ events, per, ...others }: Partial<RateLimitProps>): string[] {
+  const [unknown] = Object.keys(others)
+  if (unknown !== undefined)
+    return [`Expected no \`${unknown}\`: a rate limit has only \`events\` and \`per\`. Leave it out.`]
   if (events === undefined || !per)
     return ['Expected `events` and `per`, as in `{ events: 2, per: Duration.seconds(1) }`']
   if (Token.isUnresolved(events))

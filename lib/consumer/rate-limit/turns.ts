@@ -24,6 +24,8 @@ import type { Invocation } from '../message/invocation.js'
 const PAUSE = 1_000
 /** The most milliseconds that a first turn is placed after the table's expected response. */
 const MAX_SPARE_LEAD = 500
+/** A small function's timers are often this many milliseconds late. Giving up those turns would waste much of a high rate. */
+const USUAL_OVERSLEEP = 100
 
 /** The calls of one invocation. They are made one at a time, so that each profits from what the last one has learnt. */
 interface Calls {
@@ -58,15 +60,18 @@ export class Turns {
     const calls = this.#calls.get(invocation) ?? {}
     this.#calls.set(invocation, calls)
     const deadline = clock.now() + invocation.timeToHalfway()
-    const turn = await invocation
-      .inFirstHalf((signal) => {
-        const booking = Promise.resolve(calls.last).then(() => this.#book(calls, deadline, signal))
-        calls.last = booking
-        return booking
-      })
-      .catch(() => undefined)
-    await clock.sleep(Math.max(0, (turn ?? deadline) - clock.now()))
-    if (turn !== undefined) return
+    const bookInOrder = (signal: AbortSignal): Promise<number | undefined> => {
+      const booking = Promise.resolve(calls.last).then(() => this.#book(calls, deadline, signal))
+      calls.last = booking
+      return booking
+    }
+    for (;;) {
+      const turn = await invocation.inFirstHalf(bookInOrder).catch(() => undefined)
+      await clock.sleep(Math.max(0, (turn ?? deadline) - clock.now()))
+      if (turn === undefined) break
+      // If another handler has blocked the event loop, all the turns that it has delayed would start together.
+      if (clock.now() - turn <= Math.max(this.#settings.maxDelay, USUAL_OVERSLEEP)) return
+    }
     const hangs = clock.now() - (calls.pendingSince ?? Infinity) > PAUSE
     const cause = calls.error ?? (hangs ? new OutOfTime('The table did not respond') : undefined)
     throw new NoTurn('The rate limit had no turn for the event in time', { cause })

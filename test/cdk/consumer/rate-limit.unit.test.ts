@@ -61,6 +61,7 @@ describe('a rate limit', () => {
 
   it.each<[string, (stack: Stack) => unknown, RegExp]>([
     ['no props', () => undefined, /`events` and `per`, as in/],
+    ['an unknown prop', () => ({ events: 2, per: Duration.seconds(1), burst: 5 }), /no `burst`: .* only/],
     ['no `per`', () => ({ events: 2 }), /`events` and `per`, as in/],
     ['a number as `per`', () => ({ events: 2, per: 1 }), /`per` to be a Duration/],
     ['a daily quota', () => ({ events: 2, per: Duration.days(1) }), /1 to 3600 seconds .*daily quota/],

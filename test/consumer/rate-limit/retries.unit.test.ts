@@ -113,6 +113,14 @@ it('hands back the duplicate of an event that is waiting for its turn, and count
   expect(table.commandCalls(UpdateItemCommand)).toEqual([])
 })
 
+it('takes another turn if the function was too busy to wake up for its first one', async () => {
+  const clock = new FakeClock()
+  const { sleep } = clock
+  vi.spyOn(clock, 'sleep').mockImplementationOnce(() => sleep(1_200))
+  table.on(UpdateItemCommand, TURNS).resolvesOnce(turnIn(525)).resolves(turnIn(1_575))
+  expect((await deliver({}, clock)).starts).toEqual([1_575])
+})
+
 it('does not use a turn whose response came late', async () => {
   const clock = new FakeClock()
   const answerLate = () => {
