@@ -1,4 +1,3 @@
-import { copyFile } from 'node:fs/promises'
 import { isAbsolute, join, posix, relative, sep } from 'node:path'
 import { build, type Plugin } from 'rolldown'
 
@@ -11,18 +10,21 @@ const ENTRIES = {
   testing: 'lib/testing/index.ts',
 }
 
-/** The dependencies that are ES modules only. Jest cannot load them either, so they are bundled, with their licences. */
-const BUNDLED = { 'p-map': 'license', 'parse-duration': 'License' }
+/** The dependencies that are ES modules only. Jest cannot load them either, so they are bundled. */
+const BUNDLED: readonly string[] = ['p-map', 'parse-duration']
 
 /**
  * Builds the entry points as CommonJS, because Jest uses its own module loader, which cannot require an ES module.
  * The `exports` in package.json give these files to Jest only. The entry points share chunks, so each class exists once.
+ *
+ * @returns the files that were bundled
  */
-export async function buildForJest(root: string): Promise<void> {
-  await build({
+export async function buildForJest(root: string): Promise<readonly string[]> {
+  const { output } = await build({
     cwd: root,
     input: ENTRIES,
-    external: (specifier) => !specifier.startsWith('.') && !isAbsolute(specifier) && !(specifier in BUNDLED),
+    external: (specifier) =>
+      !specifier.startsWith('.') && !isAbsolute(specifier) && !BUNDLED.includes(specifier),
     platform: 'node',
     // Jest has no `import.meta.resolve`. The code that calls it falls back to `require`.
     transform: { target: 'node20', define: { 'import.meta.resolve': 'undefined' } },
@@ -40,8 +42,7 @@ export async function buildForJest(root: string): Promise<void> {
       comments: false,
     },
   })
-  for (const [name, licence] of Object.entries(BUNDLED))
-    await copyFile(join(root, 'node_modules', name, licence), join(root, `dist/jest/${name}.license`))
+  return output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : []))
 }
 
 /** Gives each module the URL of its compiled ES module, so that it still finds the files next to it, such as workers. */

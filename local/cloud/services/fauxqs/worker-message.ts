@@ -2,7 +2,7 @@ import type { JsonRecord } from '../../core/json.js'
 
 /** What the worker is started with. */
 export interface FauxqsSettings {
-  /** The emulator's main module. */
+  /** The URL that the paths of the emulator's modules are relative to. */
   readonly fauxqsUrl: string
   /** One Float64: the milliseconds by which the local cloud's time is ahead. */
   readonly clockOffset: SharedArrayBuffer

@@ -83,7 +83,8 @@ export const EMULATOR_OPERATIONS: readonly string[] = [
 
 /**
  * Loads the emulator's internal modules. Its package does not export them, which is why its version is pinned.
- * @param fauxqsUrl the URL of its main module
+ * If you load another one, add it to scripts/bundle-fauxqs.ts.
+ * @param fauxqsUrl the URL that their paths are relative to
  */
 export async function loadFauxqs(fauxqsUrl: string): Promise<FauxqsModules> {
   const load = async (path: string) => import(new URL(path, fauxqsUrl).href)

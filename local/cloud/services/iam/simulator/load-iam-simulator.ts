@@ -11,7 +11,7 @@ export async function loadIamSimulator(): Promise<Authoriser> {
   const { simulatedAuthoriser } = await import('./simulated-authoriser.js').catch((error: unknown) => {
     if (!/Cannot find (package|module) '@cloud-copilot\//.test(String(error))) throw error
     throw new LocalCloudError(
-      'Enforcing IAM needs two more packages (AGPL). Run: npm install --save-dev @cloud-copilot/iam-simulate @cloud-copilot/iam-policy',
+      'Enforcing IAM needs two more packages (AGPL). Run: npm install --save-dev @cloud-copilot/iam-simulate@0.1 @cloud-copilot/iam-policy@0.1',
     )
   })
   return simulatedAuthoriser()
