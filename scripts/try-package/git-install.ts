@@ -2,8 +2,18 @@ import { existsSync } from 'node:fs'
 import { cp, readFile, writeFile } from 'node:fs/promises'
 import { delimiter, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { PEERS } from './install.js'
-import { copyIntoApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
+import { NOTICES_FILE } from '../third-party-notices.js'
+import { engineReplacements } from './engines.js'
+import { PEERS, TOOLS } from './install.js'
+import {
+  copyIntoApp,
+  newProject,
+  npmInstall,
+  runCommand,
+  type Step,
+  type Trial,
+  testedVersion,
+} from './trial.js'
 import { runLocalCloud } from './use.js'
 
 interface Manager {
@@ -61,20 +71,9 @@ async function projectFor({ command, from }: Manager, folder: string, trial: Tri
   return { cwd, env }
 }
 
-/** The engines that the registry lacks, with their versions. Yarn fails on them, even if they are for another system. */
-async function missingEngines({ repository }: Trial): Promise<readonly (readonly [string, string])[]> {
-  const engines = Object.entries<string>((await readManifest(repository)).optionalDependencies)
-  const lookUps = await Promise.allSettled(
-    engines.map((engine) => runCommand('npm', ['view', engine.join('@'), 'version'], { cwd: repository })),
-  )
-  return engines.filter((_, index) => lookUps[index]?.status === 'rejected')
-}
-
 /** Gives a project the `resolutions` that docs/installing.md recommends for a registry that lacks an engine. */
 async function replaceMissingEngines(project: string, trial: Trial): Promise<void> {
-  const own = `@dynoxide/${process.platform}-${process.arch}`
-  const missing = await missingEngines(trial)
-  const resolutions = Object.fromEntries(missing.map(([name, version]) => [name, `npm:${own}@${version}`]))
+  const resolutions = await engineReplacements(trial)
   await writeFile(
     join(project, 'package.json'),
     JSON.stringify({ ...(await readManifest(project)), resolutions }),
@@ -88,7 +87,7 @@ async function replaceMissingEngines(project: string, trial: Trial): Promise<voi
 async function branchForYarn1(trial: Trial): Promise<void> {
   const cwd = cloneOf(trial)
   const manifest = await readManifest(cwd)
-  for (const [name] of await missingEngines(trial)) delete manifest.optionalDependencies[name]
+  for (const name of Object.keys(await engineReplacements(trial))) delete manifest.optionalDependencies[name]
   await runCommand('git', ['switch', '--create', 'yarn1'], { cwd })
   await writeFile(join(cwd, 'package.json'), JSON.stringify(manifest))
   await commitAll(cwd)
@@ -122,9 +121,11 @@ export async function commitSources(trial: Trial): Promise<string> {
   return `a repository with ${files.length} files, none of them built`
 }
 
-const FIND_BUILT_FILES = `
+/** Looks for the built files and the app's tools from inside the package. */
+const FIND_FILES = `
   const own = require('module').createRequire(require.resolve('serverless-outbox/package.json'))
-  for (const file of ['#handlers/relay/index.mjs', '#console/page.js', '#checks/server-checks.cjs', './dist/lib/index.d.ts']) own.resolve(file)`
+  for (const file of ['#handlers/relay/index.mjs', '#console/page.js', '#checks/server-checks.cjs', './dist/lib/index.d.ts', './${NOTICES_FILE}']) own.resolve(file)
+  for (const tool of ${JSON.stringify(TOOLS)}) own.resolve(tool === 'aws-cdk' ? 'aws-cdk/package.json' : tool)`
 
 /** Installs from a git URL, then uses the library and the command. */
 export function installFromGit(name: keyof typeof MANAGERS): Step {
@@ -137,7 +138,8 @@ export function installFromGit(name: keyof typeof MANAGERS): Step {
     for (const [file, text] of Object.entries(settings?.(url, commit) ?? {}))
       await writeFile(join(project.cwd, file), text)
     const start = performance.now()
-    await runCommand(command, ['add', `serverless-outbox@${url}${name === 'yarn1' ? '#yarn1' : ''}`], project)
+    const source = `serverless-outbox@${url}${name === 'yarn1' ? '#yarn1' : ''}`
+    await runCommand(command, ['add', source, ...TOOLS.map(testedVersion)], project)
     const seconds = Math.round((performance.now() - start) / 1000)
 
     for (const file of ['events.mjs', 'orders.test.mjs'])
@@ -146,9 +148,9 @@ export function installFromGit(name: keyof typeof MANAGERS): Step {
     const node = (...args: string[]): Promise<string> =>
       name === 'yarn' ? runCommand(command, ['node', ...args], project) : runCommand('node', args, project)
     await node('orders.test.mjs')
-    await node('-e', FIND_BUILT_FILES)
+    await node('-e', FIND_FILES)
     await runCommand(command, [...exec, 'serverless-outbox', '--version'], project)
-    return `${from} builds and installs it in ${seconds} s`
+    return `${from} builds and installs it in ${seconds} s, and it finds the app's tools`
   }
 }
 

@@ -1,4 +1,4 @@
-import { readFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
@@ -17,7 +17,7 @@ export const SHARED_SDK_PACKAGES: readonly string[] = [
 
 const HANDLERS = ['own-client-writer.ts', 'own-client-consumer.ts']
 
-/** The project is nested in the first app, so that it can resolve the CDK and fauxqs from there. */
+/** The project is nested in the first app, so that it can resolve the CDK from there. */
 const projectOf = ({ folder }: Trial): string => join(folder, 'old-lock')
 
 /** Adds the package to the lock file of an app that locked the oldest SDK long ago. That SDK must stay the only one. */
@@ -27,10 +27,32 @@ export async function addToOldLock(trial: Trial): Promise<string> {
   const sdk = SHARED_SDK_PACKAGES.map((name) => `${name}@${version}`)
   await npmInstall(cwd, ['--package-lock-only', '--save-exact', '--before', lockedOn, ...sdk])
   await npmInstall(cwd, ['--package-lock-only', trial.tarball])
-  const { packages } = JSON.parse(await readFile(join(cwd, 'package-lock.json'), 'utf8'))
-  const paths = Object.keys(packages).map((path) => `${path}/`)
-  assertOneCopy(SHARED_SDK_PACKAGES, paths)
+  assertOneCopy(SHARED_SDK_PACKAGES, await lockedFolders(cwd))
   return `an app with SDK ${version} keeps one copy of the DynamoDB and SQS clients`
+}
+
+/** What docs/installing.md recommends for an app that pins its SDK. */
+export const SDK_OVERRIDES: Readonly<Record<string, string>> = {
+  '@aws-sdk/client-dynamodb': '$@aws-sdk/client-dynamodb',
+}
+
+/** The `lib-dynamodb` of this release accepts a later `util-dynamodb`, whose peer is a later client. */
+const PINNED_SDK = '3.1000.0'
+
+/** Resolves an app that pins its SDK, and has no lock file yet. It must get only one DynamoDB client. */
+export async function pinOldSdk({ folder, tarball }: Trial): Promise<string> {
+  const cwd = await newProject(join(folder, '../pinned-sdk'))
+  const names = ['@aws-sdk/client-dynamodb', '@aws-sdk/lib-dynamodb']
+  const dependencies = Object.fromEntries(names.map((name) => [name, PINNED_SDK]))
+  await writeFile(join(cwd, 'package.json'), JSON.stringify({ dependencies, overrides: SDK_OVERRIDES }))
+  await npmInstall(cwd, ['--package-lock-only', tarball])
+  assertOneCopy(names, await lockedFolders(cwd))
+  return `with the manual's overrides, an app that pins SDK ${PINNED_SDK} gets one DynamoDB client`
+}
+
+async function lockedFolders(cwd: string): Promise<readonly string[]> {
+  const { packages } = JSON.parse(await readFile(join(cwd, 'package-lock.json'), 'utf8'))
+  return Object.keys(packages).map((path) => `${path}/`)
 }
 
 /** Installs that lock file, and runs a writer and a consumer that pass in their own clients. */

@@ -3,7 +3,9 @@ import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.j
 import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
 import { runNestApp } from './nestjs.js'
-import { addToOldLock, runOldApp } from './old-lock.js'
+import { checkNotices } from './notices.js'
+import { addToOldLock, pinOldSdk, runOldApp } from './old-lock.js'
+import { installForProduction } from './production.js'
 import { checkFaultyServer } from './server-checks.js'
 import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
@@ -17,6 +19,7 @@ type PlannedStep = readonly [name: string, step: Step, needs?: string]
 const PLAN: readonly PlannedStep[] = [
   ['pack', pack],
   ['files', checkFiles, 'pack'],
+  ['notices', checkNotices, 'pack'],
   ['lint', lintPackage, 'pack'],
   ['imports', checkImports, 'pack'],
   ['install', installPackage, 'pack'],
@@ -35,6 +38,7 @@ const PLAN: readonly PlannedStep[] = [
   ['functions', runFunctions, 'old-sdks'],
   ['old-lock', addToOldLock, 'peers'],
   ['old-app', runOldApp, 'old-lock'],
+  ['pinned-sdk', pinOldSdk, 'pack'],
   ...TEMPLATES.map((template): PlannedStep => [`init-${template.cdk}`, tryTemplate(template), 'peers']),
   ['tutorial', synthesiseTutorial, 'peers'],
   ['jest', runJest(TS_JEST), 'tutorial'],
@@ -42,6 +46,7 @@ const PLAN: readonly PlannedStep[] = [
   ['jest-swc', runJest(SWC_JEST), 'tutorial'],
   ['vitest', runVitest, 'tutorial'],
   ['nestjs', runNestApp, 'pack'],
+  ['production', installForProduction, 'nestjs'],
   ['git', commitSources],
   ['git-npm', installFromGit('npm'), 'git'],
   ['git-pnpm', installFromGit('pnpm'), 'git'],
