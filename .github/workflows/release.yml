@@ -29,13 +29,13 @@ jobs:
           test "$GITHUB_REF_NAME" = "v$version"
           grep -qF "## [$version]" CHANGELOG.md
           test -f "test/upgrade/releases/$version/commit.txt"
-      # npm skips an optional dependency that does not exist, but Yarn fails the whole install.
+      # npm skips an optional dependency that does not exist, but Yarn fails the whole install, and so does an app's `npm ci`.
       - name: Every optional dependency exists
         run: |
           packages=$(node -p "Object.entries(require('./package.json').optionalDependencies).map((each) => each.join('@')).join(' ')")
           for package in $packages; do
             if [ -z "$(npm view "$package" version)" ]; then
-              echo "::error::$package is not in the registry. Remove it from optionalDependencies, or name a version that is."
+              echo "::error::$package is not in the registry. Name a version that exists for all five engines."
               missing=true
             fi
           done

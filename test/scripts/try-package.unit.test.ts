@@ -3,6 +3,8 @@ import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
+import { SDK_OVERRIDES } from '../../scripts/try-package/old-lock.js'
+import { PRODUCTION_INSTALL } from '../../scripts/try-package/production.js'
 import { chooseSteps } from '../../scripts/try-package/steps.js'
 import { findTraces, parsePackReport, unexpectedFiles } from '../../scripts/try-package/tarball.js'
 import { runSteps } from '../../scripts/try-package/trial.js'
@@ -63,6 +65,12 @@ it('docs/deploying.md shows the bundling settings that the trial tests', async (
     /^\/\/ docs: \w+\n(.+?)^\/\/ end$/ms.exec(await read('scripts/try-package/app/functions-app.mjs')) ?? []
   expect(settings).toBeDefined()
   expect(await read('docs/deploying.md')).toContain(settings)
+})
+
+it('docs/installing.md shows the production install and the SDK override that the trial tests', async () => {
+  const page = await readFile('docs/installing.md', 'utf8')
+  expect(page).toContain(`\nnpm ${PRODUCTION_INSTALL}\n`)
+  expect(page.replaceAll(' ', '')).toContain(JSON.stringify({ overrides: SDK_OVERRIDES }))
 })
 
 it('chooseSteps adds the steps that a chosen step needs, even skipped ones, and rejects unknown names', () => {
