@@ -70,7 +70,13 @@ async function readLock(cwd: string): Promise<readonly LockedPackage[]> {
 /** Reads each package's own manifest, because a lock has a licence only if the registry reports it. */
 function readInstalled(cwd: string, lock: readonly LockedPackage[]): Promise<LicensedPackage[]> {
   const manifests = lock.map(({ path }) => join(cwd, path, 'package.json')).filter(existsSync)
-  return Promise.all(manifests.map(async (file) => JSON.parse(await readFile(file, 'utf8'))))
+  return Promise.all(
+    manifests.map(async (file) => {
+      // Old packages, such as busboy, have a list called `licenses`.
+      const { name, license, licenses } = JSON.parse(await readFile(file, 'utf8'))
+      return { name, license: license ?? licenses?.[0]?.type }
+    }),
+  )
 }
 
 function assertAbsent(names: readonly string[], packages: readonly LicensedPackage[]): void {
