@@ -126,7 +126,7 @@ describe('a task that outlives its transaction', () => {
     },
   )
 
-  it('is told the same by `enqueue`', async () => {
+  it('gets the same advice from `enqueue`', async () => {
     const { outbox } = setUp()
     const late = await outbox.transact((tx) => {
       tx.publish(payment('o-1'))
