@@ -17,8 +17,9 @@ import { type ConsumerDefinition, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { addFunction, signIn } from '../../../cli/test/commands/set-up.js'
-import { skipWaits } from '../../../cli/test/commands/skip-waits.js'
+import { waitInCloudTime } from '../../../cli/test/commands/skip-waits.js'
 import { copyBack } from '../../../examples/recipes/copy-back/copy-back.js'
+import { systemClock } from '../../../lib/util/clock.js'
 import { MINUTE } from '../../../local/cloud/time/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runAwsCli } from '../../operations/aws-cli.js'
@@ -132,8 +133,11 @@ async function setLostTimers(history: string, damagedAt: number): Promise<void> 
   }
 }
 
-it('after a repair, a deleted order still expires, a customer can still pay, and nobody is reminded twice', async () => {
-  skipWaits(() => cloud.clock.now())
+it('after a repair, a deleted order still expires, a customer can still pay, and no reminder is sent twice', async () => {
+  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  onTestFinished(() => now.mockRestore())
+  // `resume` waits for a mapping, which changes its state only while the cloud's time passes.
+  waitInCloudTime(cloud)
   await cloud.clock.skip('6m')
   await request('place', 'reminded')
   await cloud.clock.skip('7m')
