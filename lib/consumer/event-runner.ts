@@ -2,7 +2,7 @@ import { NoTurn, OutboxError, OutOfTime } from '../errors.js'
 import { ambientCause } from '../event/context.js'
 import { watchLateWrites } from '../outbox/late-write.js'
 import { warnOfReturnedEvents } from '../outbox/lost-events.js'
-import { publishRun } from '../telemetry/channels.js'
+import { observeUserCode } from '../telemetry/channels.js'
 import type { TracedDelivery, TracedOutcome, Tracing } from '../telemetry/tracing.js'
 import type { OutsideEffects } from './inbox/outside-effects.js'
 import type { Effect, Handled, TransactionalInbox } from './inbox/transactional-inbox.js'
@@ -169,7 +169,7 @@ export class EventRunner {
       const event = runs > 1 || (inbox && inbox.attempts > 1) ? task.rebuildEvent() : task.event
       const delivered = withDelivery(order === undefined ? event : { ...event, order }, delivery)
       const run = { signal: known.signal, isLastTry: known.isLastTry === true }
-      warnOfReturnedEvents(await publishRun('handler', run, () => task.handler(delivered, tx)), tx)
+      warnOfReturnedEvents(await observeUserCode('handler', run, () => task.handler(delivered, tx)), tx)
     }
     const cause = { ...metadata, context: metadata.context ?? {}, isVerified: verifiesContext }
     const handled = await ambientCause.run(cause, async (): Promise<Handled> => {

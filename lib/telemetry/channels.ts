@@ -29,7 +29,7 @@ interface UserAction {
  * Calls `work`, and publishes its start and its end. Without a subscriber, it only calls `work`. Node's `tracePromise`
  * would delay the result by a few ticks, so a write that is too late on AWS could be in time in a test.
  */
-export function publishRun<Kind extends keyof RunMessages, Result>(
+export function observeUserCode<Kind extends keyof RunMessages, Result>(
   kind: Kind,
   run: RunMessages[Kind],
   work: () => Promise<Result> | Result,
