@@ -7,7 +7,7 @@ import type { Context, DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-la
 import { clientRegion } from '../lib/aws/clients.js'
 import { QUICK_CALLS } from '../lib/aws/function-clients.js'
 import { DeadLetterQueue } from '../lib/dead-letter/send-notices.js'
-import { Delivery } from '../lib/delivery/delivery.js'
+import { Sender } from '../lib/delivery/sender.js'
 import { createDestination } from '../lib/destination/create-destination.js'
 import { parseRelayEnvironment } from '../lib/environment.js'
 import { Relay } from '../lib/relay/relay.js'
@@ -46,7 +46,7 @@ const dynamodb = new DynamoDBClient({ ...QUICK_CALLS, cacheMiddleware: true })
 
 const relay = new Relay({
   store: new OutboxStore(dynamodb, { tableName, keys, ttlAttribute }),
-  delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout }),
+  sender: new Sender({ destination, clock, random, strictOrder, callTimeout }),
   deadLetterQueue: new DeadLetterQueue({ client: new SQSClient(QUICK_CALLS), queueUrl: deadLetterQueueUrl }),
   telemetry,
   clock,

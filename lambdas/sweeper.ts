@@ -9,7 +9,7 @@ import type { Archive } from '../lib/archive/archived-event.js'
 import { clientRegion, storeDocumentClient } from '../lib/aws/clients.js'
 import { QUICK_CALLS, timeLimits } from '../lib/aws/function-clients.js'
 import { DeadLetterQueue } from '../lib/dead-letter/send-notices.js'
-import { Delivery } from '../lib/delivery/delivery.js'
+import { Sender } from '../lib/delivery/sender.js'
 import { createDestination } from '../lib/destination/create-destination.js'
 import { isCustomBusArn } from '../lib/destination/custom-bus-ids.js'
 import { parseSweeperEnvironment, type SweeperEnvironment } from '../lib/environment.js'
@@ -42,7 +42,7 @@ const documents = storeDocumentClient(dynamodb)
 const sweeper = new Sweeper({
   store: new OutboxStore(documents, environment),
   index: new OwnerIndex(documents, environment),
-  delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout, followers: 'overtake' }),
+  sender: new Sender({ destination, clock, random, strictOrder, callTimeout, followers: 'overtake' }),
   destination,
   quietGauges: environment.quietGauges,
   countsHeartbeats: isCustomBusArn(eventBusArn),

@@ -12,7 +12,7 @@ import { classifyCallError, classifyEntry, sendError } from './event-bridge-erro
 import type { EventDestination, OutgoingEvent, SendError, SendResult } from './event-destination.js'
 
 export interface EventBridgeDestinationOptions {
-  /** Needs `maxAttempts: 1`. Delivery retries single entries, whereas the SDK would resend accepted ones too. */
+  /** Needs `maxAttempts: 1`. The `Sender` retries single entries, whereas the SDK would resend accepted ones too. */
   readonly client: EventBridgeClient
   readonly eventBusArn: string
   /** The outbox's name, for the heartbeat event. */

@@ -1,9 +1,9 @@
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent } from 'aws-lambda'
 import type { DeadLetterQueue } from '../dead-letter/send-notices.js'
-import type { Delivery } from '../delivery/delivery.js'
 import { type BackoffTimes, settlements } from '../delivery/next-step.js'
 import type { Outcome } from '../delivery/outcome.js'
 import { aggregateOfRow, orderRows, type PendingRow } from '../delivery/pending-row.js'
+import type { Sender } from '../delivery/sender.js'
 import { AcceptedMemory, settle } from '../delivery/settle.js'
 import type { DeliveryTimes } from '../delivery/time-budget.js'
 import type { KeyNames } from '../environment.js'
@@ -20,7 +20,7 @@ import { readRecord, type Triage, triage } from './triage.js'
 
 export interface RelayOptions {
   readonly store: OutboxStore
-  readonly delivery: Delivery
+  readonly sender: Sender
   readonly deadLetterQueue: DeadLetterQueue
   readonly telemetry: TelemetrySink
   readonly clock: Clock
@@ -128,7 +128,7 @@ export class Relay {
     triaged: Triage,
     times: RelayTimes,
   ): Promise<{ outcomes: Map<PendingRow, Outcome>; isOutage: boolean }> {
-    const { delivery, telemetry } = this.#options
+    const { sender, telemetry } = this.#options
     const outcomes = new Map<PendingRow, Outcome>()
     for (const row of triaged.unread) outcomes.set(row, LOOKUP_FAILED)
     for (const row of triaged.follow.keys()) outcomes.set(row, { kind: 'queued-behind' })
@@ -138,7 +138,7 @@ export class Relay {
       outcomes: sent,
       retried,
       outage,
-    } = await delivery.deliver(
+    } = await sender.deliver(
       triaged.deliver.filter((row) => !outcomes.has(row)),
       times,
     )

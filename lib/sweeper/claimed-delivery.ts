@@ -1,8 +1,8 @@
 import type { DeadLetterQueue } from '../dead-letter/send-notices.js'
-import type { Delivery } from '../delivery/delivery.js'
 import { type BackoffTimes, type Settlement, settlements } from '../delivery/next-step.js'
 import type { Outcome } from '../delivery/outcome.js'
 import type { PendingRow } from '../delivery/pending-row.js'
+import type { Sender } from '../delivery/sender.js'
 import { AcceptedMemory, settle } from '../delivery/settle.js'
 import { type ApplyOptions, applyChanges, isRetryable } from '../store/apply-changes.js'
 import { OWNER, ownerOf } from '../store/layout.js'
@@ -14,7 +14,7 @@ import type { Clock } from '../util/clock.js'
 
 interface ClaimedDeliveryOptions {
   readonly store: OutboxStore
-  readonly delivery: Delivery
+  readonly sender: Sender
   readonly deadLetterQueue: DeadLetterQueue
   readonly telemetry: TelemetrySink
   readonly clock: Clock
@@ -70,7 +70,7 @@ export class ClaimedDelivery {
   }
 
   async run(rows: readonly PendingRow[], times: DeliveryDeadlines): Promise<DeliveryResult> {
-    const { store, clock, random, delivery, lease, telemetry } = this.#options
+    const { store, clock, random, sender, lease, telemetry } = this.#options
     // These events were already accepted. They only need to be marked as published, which needs no claim.
     const unmarked = rows.filter((row) => this.#accepted.has(row))
     if (unmarked.length > 0)
@@ -84,7 +84,7 @@ export class ClaimedDelivery {
     telemetry.count(METRIC.rescued, rescuedOf(fresh, claims))
     const sendUntil = Math.min(times.sendUntil, claims.leaseEnd - LEASE_RESERVE)
     const retryUntil = Math.min(clock.now() + RETRY_BUDGET, sendUntil)
-    const { outcomes, retried, outage } = await delivery.deliver(claims.rows, { retryUntil, sendUntil })
+    const { outcomes, retried, outage } = await sender.deliver(claims.rows, { retryUntil, sendUntil })
     telemetry.count(METRIC.retried, retried)
     if (outage !== undefined) {
       telemetry.count(METRIC.outage, 1)

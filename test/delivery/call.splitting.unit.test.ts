@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Delivery } from '../../lib/delivery/delivery.js'
+import { Sender } from '../../lib/delivery/sender.js'
 import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
 import { idOf, makeRows } from '../support/delivery/rows.js'
 import {
@@ -164,7 +164,7 @@ describe('sendCall, when the call is too large', () => {
     const script = limitedTo(262_144)
     const clock = new FakeClock()
     const destination = new ScriptedDestination(clock, script)
-    const delivery = new Delivery({
+    const sender = new Sender({
       destination,
       clock,
       random: () => 0.5,
@@ -174,11 +174,11 @@ describe('sendCall, when the call is too large', () => {
     const times = { retryUntil: clock.now() + 20_000, sendUntil: clock.now() + 50_000 }
     const refused = (): number => script.sizes.filter((bytes) => bytes >= 262_144).length
 
-    const first = await delivery.deliver(makeRows('abcdefghi', big), times)
+    const first = await sender.deliver(makeRows('abcdefghi', big), times)
     expect([...first.outcomes.values()].map(({ kind }) => kind)).toEqual(Array(9).fill('published'))
     expect(refused()).toBeGreaterThan(0)
     const learned = refused()
-    const second = await delivery.deliver(makeRows('abcdefghijklmnopqrstuvwxyz', big), times)
+    const second = await sender.deliver(makeRows('abcdefghijklmnopqrstuvwxyz', big), times)
     expect([...second.outcomes.values()].map(({ kind }) => kind)).toEqual(Array(26).fill('published'))
     expect(refused()).toBe(learned)
     expect([first.outage, second.outage]).toEqual([undefined, undefined])

@@ -2,7 +2,7 @@ import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { DynamoDBBatchResponse, DynamoDBRecord } from 'aws-lambda'
 import { type AwsClientStub, mockClient } from 'aws-sdk-client-mock'
 import { DeadLetterQueue } from '../../lib/dead-letter/send-notices.js'
-import { Delivery } from '../../lib/delivery/delivery.js'
+import { Sender } from '../../lib/delivery/sender.js'
 import { Relay } from '../../lib/relay/relay.js'
 import type { OutboxStore } from '../../lib/store/outbox-store.js'
 import type { TelemetrySink } from '../../lib/telemetry/sink.js'
@@ -97,7 +97,7 @@ export function relayBetween(
   const random = (): number => 0.5
   return new Relay({
     store,
-    delivery: new Delivery({ destination, clock, random, strictOrder, callTimeout: CALL_TIMEOUT }),
+    sender: new Sender({ destination, clock, random, strictOrder, callTimeout: CALL_TIMEOUT }),
     deadLetterQueue: new DeadLetterQueue({ client, queueUrl: 'https://dead-letters' }),
     telemetry: telemetry ?? sink,
     clock,

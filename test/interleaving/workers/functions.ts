@@ -1,6 +1,6 @@
 import type { DynamoDBBatchResponse, DynamoDBStreamEvent, SQSBatchResponse, SQSEvent } from 'aws-lambda'
 import { Redrive } from '../../../lib/dead-letter/redrive.js'
-import { Delivery } from '../../../lib/delivery/delivery.js'
+import { Sender } from '../../../lib/delivery/sender.js'
 import { Relay } from '../../../lib/relay/relay.js'
 import { Sweeper } from '../../../lib/sweeper/sweeper.js'
 import { CALL_TIMEOUT } from '../../support/delivery/event-bridge.js'
@@ -89,7 +89,7 @@ export function relayHandler(
   const relay = new Relay({
     ...commonOptions(environment, table),
     isArchived: environment.archive !== undefined,
-    delivery: new Delivery({ ...deliveryOptions(environment), strictOrder }),
+    sender: new Sender({ ...deliveryOptions(environment), strictOrder }),
     keys: KEYS,
     region: 'eu-west-1',
   })
@@ -105,7 +105,7 @@ export function sweeperHandler(
   const sweeper = new Sweeper({
     ...commonOptions(environment, table),
     index: table.index(environment.gate),
-    delivery: new Delivery({ ...deliveryOptions(environment), strictOrder, followers: 'overtake' }),
+    sender: new Sender({ ...deliveryOptions(environment), strictOrder, followers: 'overtake' }),
     destination: environment.destination,
     mapping: environment.mapping,
     archive: environment.archive,

@@ -1,6 +1,6 @@
-import { Delivery, type DeliveryResult } from '../../../lib/delivery/delivery.js'
 import type { Followers } from '../../../lib/delivery/outcome.js'
 import type { PendingRow } from '../../../lib/delivery/pending-row.js'
+import { type DeliveryResult, Sender } from '../../../lib/delivery/sender.js'
 import { FakeClock } from '../fake-clock.js'
 import { idOf } from './rows.js'
 import { type Script, ScriptedDestination } from './scripted-destination.js'
@@ -50,7 +50,7 @@ export async function deliver(
       return script.healthCheck?.()
     },
   })
-  const delivery = new Delivery({
+  const sender = new Sender({
     destination,
     clock,
     random: () => 0.5,
@@ -59,7 +59,7 @@ export async function deliver(
     callTimeout: CALL_TIMEOUT,
   })
   const start = clock.now()
-  const result = await delivery.deliver(rows, {
+  const result = await sender.deliver(rows, {
     retryUntil: start + retryFor,
     sendUntil: start + sendFor,
   })

@@ -1,7 +1,7 @@
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { type AwsClientStub, mockClient } from 'aws-sdk-client-mock'
 import { DeadLetterQueue } from '../../../lib/dead-letter/send-notices.js'
-import { Delivery } from '../../../lib/delivery/delivery.js'
+import { Sender } from '../../../lib/delivery/sender.js'
 import type { EventDestination, OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import type { Owner } from '../../../lib/store/layout.js'
 import type { MappingState } from '../../../lib/sweeper/grace.js'
@@ -83,7 +83,7 @@ export function setUpSweeper(
     new Sweeper({
       store,
       index,
-      delivery: new Delivery({
+      sender: new Sender({
         destination: watched,
         clock,
         random,

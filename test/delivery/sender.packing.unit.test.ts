@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { type CallLimits, type Lane, packLanes, takeCall } from '../../lib/delivery/delivery.js'
 import { aggregateOfRow, type PendingRow } from '../../lib/delivery/pending-row.js'
+import { type CallLimits, type Lane, packLanes, takeCall } from '../../lib/delivery/sender.js'
 import { entryBytes } from '../../lib/event/detail.js'
 import { deliver } from '../support/delivery/deliver.js'
 import { idOf, makeRow, makeRows } from '../support/delivery/rows.js'

@@ -11,7 +11,7 @@ import { behindFailures, type Followers, isRetriedLater, OUT_OF_TIME, type Outco
 import { aggregateOfRow, type PendingRow } from './pending-row.js'
 import { type DeliveryTimes, type TimeBudget, timeBudget } from './time-budget.js'
 
-export interface DeliveryOptions {
+export interface SenderOptions {
   readonly destination: EventDestination
   readonly clock: Clock
   /** From 0 (inclusive) to 1 (exclusive). */
@@ -54,8 +54,8 @@ interface Progress {
  * Packs rows into calls, sends them, and returns each row's outcome. The relay and the sweeper share it. It does not
  * write to the table: the caller saves the outcomes.
  */
-export class Delivery {
-  readonly #options: DeliveryOptions
+export class Sender {
+  readonly #options: SenderOptions
   readonly #followers: Followers
   /**
    * The size limit for a call. If AWS rejects a call as too large, as some AWS partitions may, the limit drops to half
@@ -63,7 +63,7 @@ export class Delivery {
    */
   #maxBytes: number
 
-  constructor(options: DeliveryOptions) {
+  constructor(options: SenderOptions) {
     this.#options = options
     this.#followers = options.followers ?? 'queue-behind'
     this.#maxBytes = options.destination.maxBytes

@@ -15,7 +15,7 @@ import { START } from '../support/fake-clock.js'
 
 const accept = each(() => ACCEPTED)
 
-describe('Delivery, when the destination is healthy', () => {
+describe('Sender, when the destination is healthy', () => {
   it('publishes the events in one call, without a health check', async () => {
     const { kinds, retried, outage, destination } = await deliver(makeRows('aab'), { answer: accept })
     expect(kinds).toEqual({ a1: 'published', a2: 'published', b1: 'published' })
@@ -29,7 +29,7 @@ describe('Delivery, when the destination is healthy', () => {
   })
 })
 
-describe('Delivery, with an event that can never be delivered', () => {
+describe('Sender, with an event that can never be delivered', () => {
   it('rejects an event that the destination calls malformed, and sends the rest of its aggregate', async () => {
     const { kinds, destination } = await deliver(makeRows('a'.repeat(12)), {
       answer: each((event) => (idOf(event) === 'a2' ? MALFORMED : ACCEPTED)),
@@ -55,7 +55,7 @@ describe('Delivery, with an event that can never be delivered', () => {
   })
 })
 
-describe('Delivery, during an outage', () => {
+describe('Sender, during an outage', () => {
   it.each([
     ['the whole call fails', () => UNAVAILABLE, DENIED.code],
     ['every entry is throttled', each(() => THROTTLED), 'ThrottlingException'],
@@ -113,7 +113,7 @@ describe('Delivery, during an outage', () => {
   })
 })
 
-describe('Delivery, when time runs out', () => {
+describe('Sender, when time runs out', () => {
   it('sends nothing if a call could end after the deadline', async () => {
     const { kinds, outage, destination } = await deliver(
       makeRows('ab'),

@@ -85,7 +85,7 @@ function rowsOf(aggregates: readonly string[], faults: readonly number[]) {
   )
 }
 
-describe('Delivery, with random responses', () => {
+describe('Sender, with random responses', () => {
   it('gives each row one outcome, and reports it as published exactly if it was accepted', async () => {
     await fc.assert(
       fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
