@@ -2,7 +2,8 @@
 
 import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import type { ReplayRecords } from '../../replay/replay-records.js'
-import type { ReplaySource, tally } from '../../replay/source.js'
+import type { ReplaySource } from '../../replay/source.js'
+import type { tally } from '../../replay/tally.js'
 import type { ConsumerQueue } from '../shared/deployment/consumer-queue.js'
 import type { SourceSummary } from './preview.js'
 

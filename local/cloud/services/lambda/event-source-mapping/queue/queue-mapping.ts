@@ -2,7 +2,9 @@ import { AwsError } from '../../../../core/errors.js'
 import { exponentialBackoff } from '../../../../time/clock.js'
 import { EventCounts, type EventSourceMapping, type MappingEnvironment } from '../event-source-mapping.js'
 import type { MappingSettings } from '../mapping-settings.js'
-import { BatchCollector, BatchConcurrency, BatchProcessor } from './batches.js'
+import { BatchCollector } from './batch-collector.js'
+import { BatchConcurrency } from './batch-concurrency.js'
+import { BatchProcessor } from './batch-processor.js'
 import { QueueClient } from './queue-client.js'
 
 /** Milliseconds between receive attempts while the queue cannot be read. */
