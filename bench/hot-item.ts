@@ -18,9 +18,11 @@ const HANDLERS: Readonly<Record<string, string>> = {
   ADD: 'total-by-add',
   'hand-written ADD': 'hand-written-total',
   'tx.get': 'total-by-get',
+  'tx.get with concurrency 1': 'total-by-get-in-turn',
   'own condition': 'total-by-condition',
 }
-const INVOCATIONS = 5
+/** How many invocations run at a time. Two is the lowest `maxConcurrency`. */
+const INVOCATIONS = [1, 2, 5]
 /** Batches in each measurement. */
 const BATCHES = 20
 
@@ -63,15 +65,16 @@ async function measureHandler(
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   }
+  const invocations = isTiny ? INVOCATIONS.slice(0, 2) : INVOCATIONS
   const functions: FunctionProcess[] = []
   try {
-    while (functions.length < (isTiny ? 2 : INVOCATIONS)) {
+    while (functions.length < Math.max(...invocations)) {
       const fn = await bundler.start({ entry: `bench/handlers/${HANDLERS[name]}.ts`, variables })
       functions.push(fn)
       if (!isTiny) await fn.invoke(orderBatch())
     }
     const figures: Figure[] = []
-    for (const running of [functions.slice(0, 1), functions]) {
+    for (const running of invocations.map((count) => functions.slice(0, count))) {
       const label = `${name}, ${running.length} at a time`
       figures.push(...(await measure(label, cloud, running, isTiny ? running.length : BATCHES)))
     }
