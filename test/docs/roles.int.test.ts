@@ -22,7 +22,7 @@ import { mail, orderPlaced, shipping } from './guide-shop-events.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
 const DEPLOY = 'docs/guide/08-deploy.md'
-const DEPLOYING = 'docs/deploying.md'
+const PIPELINES = 'docs/pipelines.md'
 const DENIED = /lack permission|not authorized|^unknown /m
 const SIZE = { memorySize: 256, timeout: Duration.seconds(30) }
 
@@ -68,7 +68,7 @@ function setUpApp(): App {
 
   handlerFunction(tools, 'Step', { role: new Role(tools, 'Checks', { roleName: 'shop-checks', assumedBy }) })
   shop.addStackDependency(tools)
-  runSample(shop, sampleWith(DEPLOYING, 'fromRoleName'), { outbox })
+  runSample(shop, sampleWith(PIPELINES, 'fromRoleName'), { outbox })
   outbox.grantVerify(handlerFunction(shop, 'OnlyVerifies').role as IRole)
   return app
 }
@@ -110,11 +110,11 @@ describe("a pipeline's role", () => {
     const tools = new Stack(new App(), 'Tools', { env })
     const prod = new Stage(tools, 'Prod', { env })
     const shop = new Stack(prod, 'Shop')
-    runSample(shop, sampleWith(DEPLOYING, 'fromRoleName'), { outbox: addProductionOutbox(shop) })
+    runSample(shop, sampleWith(PIPELINES, 'fromRoleName'), { outbox: addProductionOutbox(shop) })
     const source = CodePipelineSource.gitHub('example/shop', 'main')
     const synth = new ShellStep('Synth', { input: source, commands: ['npx cdk synth'] })
     const pipeline = new CodePipeline(tools, 'Pipeline', { synth })
-    const step = sampleWith(DEPLOYING, 'addStage')
+    const step = sampleWith(PIPELINES, 'addStage')
     runSample(tools, step, { CodeBuildStep, pipeline, prod, source })
 
     expect(step).toContain(`--stack ${shop.stackName}'`)

@@ -14,10 +14,10 @@ import { type BadWeekend, setUpBadWeekend } from './bad-weekend.js'
 import { addGuideStack, pageFunction } from './guide-stack.js'
 
 const CONSUMERS = 'docs/consumers.md'
-const ORDERING = 'docs/ordering.md'
+const COOKBOOK = 'docs/cookbook.md'
 const RATE_LIMITS = 'docs/rate-limits.md'
 
-/** The checkout app, and the guide's stack with the samples of the pages on consumers, ordering, rate limits and several items. */
+/** The checkout app, and the guide's stack with the samples of the pages on consumers, another system, rate limits and several items. */
 export function setUpCheckout(): Promise<BadWeekend> {
   return setUpBadWeekend((app, providerUrl) => {
     addLoopingCheckout(app)
@@ -74,10 +74,10 @@ function addSamples(app: App, providerUrl: string): void {
   const functionOf = (id: string, page: string, exported: string): unknown =>
     pageFunction(stack, id, takenForGranted + sampleWith(page, exported), exported)
 
-  runSample(stack, sampleWith(ORDERING, 'crmFunction'), {
+  runSample(stack, sampleWith(COOKBOOK, 'crmFunction'), {
     outbox,
     crm: defineConsumer('Crm', { events: [orderPlaced, orderPaid], effects: 'outside' }),
-    crmFunction: functionOf('Crm', ORDERING, 'crmHandler'),
+    crmFunction: functionOf('Crm', COOKBOOK, 'crmHandler'),
   })
   const mailer = (id: string, definition: string): unknown =>
     pageFunction(

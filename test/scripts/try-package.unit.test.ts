@@ -67,9 +67,9 @@ it('docs/deploying.md shows the bundling settings that the trial tests', async (
   expect(await read('docs/deploying.md')).toContain(settings)
 })
 
-it('docs/installing.md shows the production install and the SDK override that the trial tests', async () => {
-  const page = await readFile('docs/installing.md', 'utf8')
-  expect(page).toContain(`\nnpm ${PRODUCTION_INSTALL}\n`)
+it('the docs show the production install and the SDK override that the trial tests', async () => {
+  expect(await readFile('docs/installing.md', 'utf8')).toContain(`\nnpm ${PRODUCTION_INSTALL}\n`)
+  const page = await readFile('docs/other-installs.md', 'utf8')
   expect(page.replaceAll(' ', '')).toContain(JSON.stringify({ overrides: SDK_OVERRIDES }))
 })
 

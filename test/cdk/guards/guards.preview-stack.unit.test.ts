@@ -8,7 +8,7 @@ import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 const ACCOUNT = '111122223333'
 const CLEANER = 'CustomS3AutoDeleteObjectsCustomResourceProviderRole'
 
-/** The steps of docs/deploying.md#preview-stacks. */
+/** The steps of docs/pipelines.md#preview-stacks. */
 const { stack, outbox, template: synthesise } = setUpOutboxStack({ archive: true })
 outbox.addConsumer('Mail', { events: ['OrderPaid'], handler: handlerFunction(stack), retry: true })
 RemovalPolicies.of(stack).destroy()

@@ -1,0 +1,3 @@
+import type { LocalCloud } from 'serverless-outbox/local'
+
+export declare const cloud: LocalCloud

@@ -1,0 +1,1 @@
+export { cloud } from './http-apis.js'
