@@ -30,3 +30,6 @@ export declare const deadLetterQueue: Queue
 export declare const shipping: ConsumerDefinition
 export declare const notices: TableV2
 export declare const reminderFunction: IFunction
+export declare const crmFunction: LambdaFunction
+export declare function setStatusInCrm(orderId: string, status: string): Promise<void>
+export declare const ordersRoleArn: string
