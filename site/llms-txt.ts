@@ -1,7 +1,8 @@
 import { cpSync, existsSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { RspressPlugin, SidebarGroup, SidebarItem } from '@rspress/core'
-import { findFiles, groups, listedPages, ROOT, read } from './pages.ts'
+import type { RspressPlugin } from '@rspress/core'
+import { type Book, books } from './books.ts'
+import { findFiles, listedPages, ROOT, read, titleOf } from './pages.ts'
 
 /**
  * Adds llms.txt to the site: an index of the pages for coding assistants, as https://llmstxt.org describes it. The
@@ -19,25 +20,24 @@ export function llmsTxt(outDir: string): RspressPlugin {
   }
 }
 
-/** The README's opening, and a section for each group of the sidebar. */
+/** The README's opening, and a section for each book. */
 function index(): string {
   const parts = [
     '# serverless-outbox',
     `> ${opening('README.md')}`,
     'Start with the [README](README.md). Every link is relative to this file, and leads to Markdown.',
-    ...groups().map(section),
+    ...books().map(section),
   ]
   return `${parts.join('\n\n')}\n`
 }
 
-function section(group: SidebarGroup): string {
-  const pages = [group, ...group.items].filter((item): item is SidebarItem => 'link' in item)
-  const lines = pages.map(({ text, link }) => {
-    const path = `${link.slice(1)}.md`
+function section({ index, sections }: Book): string {
+  const entries = [{ path: index, label: 'Index' }, ...sections.flatMap(({ entries }) => entries)]
+  const lines = entries.map(({ path, label }) => {
     const [summary] = /^.+?[.?](?= |$)/.exec(opening(path)) ?? []
-    return `- [${text}](${path})${summary === undefined ? '' : `: ${summary}`}`
+    return `- [${label}](${path})${summary === undefined ? '' : `: ${summary}`}`
   })
-  return `## ${group.text}\n\n${lines.join('\n')}`
+  return `## ${titleOf(index)}\n\n${lines.join('\n')}`
 }
 
 /** The paragraph below a page's title, as one line without links. Empty if the page starts with something else. */

@@ -1,6 +1,7 @@
 import { defineConfig } from '@rspress/core'
+import { navigation, sidebars } from './books.ts'
 import { llmsTxt } from './llms-txt.ts'
-import { ROOT, repositoryPages, sidebar } from './pages.ts'
+import { ROOT, repositoryPages } from './pages.ts'
 
 const outDir = `${ROOT}site/dist`
 
@@ -15,7 +16,7 @@ export default defineConfig({
   plugins: [repositoryPages, llmsTxt(outDir)],
   // On a narrow screen, code wraps instead of being cut off. Each block has a button that switches that off.
   markdown: { link: { checkDeadLinks: true, checkAnchors: true }, defaultWrapCode: true },
-  themeConfig: { nav: [], sidebar: { '/': sidebar() } },
+  themeConfig: { nav: navigation(), sidebar: sidebars() },
   // The generator's own llms.txt would render every page a second time, although the sources are Markdown already.
   llms: false,
   sitemap: false,

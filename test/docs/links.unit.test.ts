@@ -9,6 +9,12 @@ import { RELEASED_LINKS } from './released-links.js'
 /** Only messages of earlier releases link to these pages, which point to their new places. */
 const MOVED = ['docs/iam-conditions.md']
 
+/** The index of each book. */
+const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes/README.md']
+
+/** These have an index of their own. */
+const OUTSIDE_THE_BOOKS = /^docs\/(decisions|reference)\//
+
 /** @param link a path from the folder of `page`, an anchor, or both */
 function isDead(link: string, page: string, anchors: ReadonlySet<string> = new Set()): boolean {
   const [file = '', anchor] = link.split('#')
@@ -43,9 +49,10 @@ describe('links in the docs', () => {
     expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual(MOVED)
   })
 
-  it('docs/README.md lists every page beside it', () => {
-    const listed = ['README.md', ...parsePage('docs/README.md').links].map((link) => `docs/${link}`)
-    expect(PAGES.filter((path) => dirname(path) === 'docs' && !listed.includes(path))).toEqual(MOVED)
+  it('the indexes of the three books list every page, except the steps of older releases', () => {
+    const listed = INDEXES.flatMap((index) => parsePage(index).links.map((link) => posix.join(dirname(index), link)))
+    const pages = PAGES.filter((path) => path.startsWith('docs/') && !OUTSIDE_THE_BOOKS.test(path))
+    expect(pages.filter((path) => !listed.includes(path))).toEqual([...MOVED, 'docs/older-releases.md'])
   })
 })
 
