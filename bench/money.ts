@@ -3,8 +3,8 @@ import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 import { countUnits } from './units.js'
 
 /**
- * Prices what the part `units` counts, and prints the tables for docs/cost.md and bench/README.md. The figures are
- * those of the first table.
+ * Prices what the part `units` counts, and prints the tables for docs/cost.md, README.md and money/README.md.
+ * The figures are those of the first table.
  */
 export async function money(run: BenchRun): Promise<readonly Figure[]> {
   const tables = costTables(await countUnits(run))

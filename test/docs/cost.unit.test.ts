@@ -4,7 +4,7 @@ import { costTables, markdown } from '../../bench/money/tables.js'
 import { recordedCounts } from '../../bench/units/counts.js'
 
 const page = readFileSync('docs/cost.md', 'utf8')
-const method = readFileSync('bench/README.md', 'utf8')
+const methods = ['bench/README.md', 'bench/money/README.md'].map((path) => readFileSync(path, 'utf8'))
 const counts = recordedCounts()
 
 /** The cells of each table, without the line under its header. */
@@ -29,10 +29,10 @@ function isClose(shown: string, calculated: string): boolean {
   return Math.abs(one - other) <= Math.max(0.011, 0.01 * other)
 }
 
-describe('the cost page, with its method in bench/README.md', () => {
+describe('the cost page, with its method in bench/', () => {
   it.each(costTables(counts))('has the table $header.0 as `npm run bench -- money` prints it', (table) => {
     const [calculated = []] = tablesIn(markdown(table))
-    const shown = [page, method].flatMap(tablesIn).find(([header]) => header?.[0] === table.header[0]) ?? []
+    const shown = [page, ...methods].flatMap(tablesIn).find(([header]) => header?.[0] === table.header[0]) ?? []
     const forgiven = shown.map((cells, row) =>
       cells.map((cell, column) => {
         const expected = calculated[row]?.[column] ?? ''

@@ -7,6 +7,7 @@ export const PAGES: readonly string[] = [
   'SECURITY.md',
   'CHANGELOG.md',
   'bench/README.md',
+  'bench/money/README.md',
   'cli/README.md',
   'lib/README.md',
   'local/README.md',
