@@ -105,7 +105,10 @@ async function isArchive(client: S3Client, Bucket: string, folder: string): Prom
   return false
 }
 
-/** A folder is not reached if it has this source's events of the aggregate, or a damaged line with the aggregate's ID. */
+/**
+ * `erase` changes only its own outbox's folder. So it reports another folder as `notReached` if that folder has this
+ * source's events of the aggregate, or a damaged line with the aggregate's ID.
+ */
 function judgeFolder(context: Context, aggregate: AggregateName, folder: string, pass: ArchivePass): Gap[] {
   const { eventIds, problems } = selectAggregate(pass, aggregate)
   const { outbox } = context

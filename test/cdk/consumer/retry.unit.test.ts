@@ -86,6 +86,8 @@ describe('a function that never runs', () => {
     expect(queueOf(Template.fromStack(holding.stack), 'ConsumerQueue')).toEqual([900, (7 * DAY) / 900])
     const retry = { keepDeadLettersFor: Duration.days(2) }
     const limited = setUpConsumerStack({ retry, visibilityTimeout: Duration.minutes(3) })
+    // The waits take a day and 15 minutes (87,300 s), and each receive can take 180 s more. The sum must stay below two
+    // days (172,800 s), which 475 receives would reach exactly.
     expect(queueOf(limited.template(), 'OutboxShippingQueue')).toEqual([180, 474])
   })
 

@@ -1,14 +1,17 @@
-import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { expect, it } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { type Checkout, runsElsewhere } from './runs-elsewhere.js'
 
 const FLAT = 'test/consumer/hold.int.test.ts'
 const MOVED = 'test/consumer/settle/hold.int.test.ts'
 
+const folder = mkdtempSync(join(tmpdir(), 'checkouts-'))
+afterAll(() => rmSync(folder, { recursive: true }))
+
 function setUpCheckout(test: string, { expected = 1, helper = 1 } = {}): Checkout {
-  const root = mkdtempSync(join(tmpdir(), 'checkout-'))
+  const root = mkdtempSync(join(folder, 'checkout-'))
   const from = test === MOVED ? '..' : '.'
   mkdirSync(join(root, dirname(test)), { recursive: true })
   writeFileSync(join(root, test), `import { n } from '${from}/set-up.js'\nexpect(n).toBe(${expected})`)

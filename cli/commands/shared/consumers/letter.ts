@@ -39,7 +39,7 @@ export interface Letter {
   readonly sequenceNumber?: string
   /** After an interrupted move, it is in the queue and also has a key in the bucket. */
   readonly isQueued: boolean
-  /** It was seen only in the bucket, but the look at the queue could have missed such a copy. */
+  /** The letter was seen only in the bucket, but reading the queue could have missed a copy of the letter there. */
   readonly mayBeQueued?: boolean
   readonly key?: string
   /** Further objects of the same letter. */

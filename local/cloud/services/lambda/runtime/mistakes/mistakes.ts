@@ -136,7 +136,10 @@ function noteLookUp(handler: HandlerRun, host: string): OnEnd {
   }
 }
 
-/** Reports the effects of a handler that has returned, unless one has succeeded. That one may be a retry or a fallback. */
+/**
+ * Reports the failed and unanswered effects of a handler that has returned. It reports none if any effect has succeeded,
+ * because the successful effect may be a retry or a fallback.
+ */
 function checkResults({ message, calls }: HandlerRun, report: Report): void {
   // On its last try, a handler may give up on purpose.
   if (message.isLastTry) return
