@@ -57,7 +57,7 @@ export const PROCEDURES = [
   'Remove an outbox',
 ] as const
 
-/** These are tested with `PROCEDURES`, but are on pages of the appendix. */
+/** These are tested with `PROCEDURES`, but are on the pages for rare repairs. */
 export const RARE_PROCEDURES = [
   'Restore under a new name',
   'Slow the outbox down after an outage',

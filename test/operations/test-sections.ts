@@ -30,7 +30,7 @@ const APPENDIX_PAGES = ['from-an-older-backup.md', 'multi-region.md', 'rare-repa
 const DOCTOR = 'outbox doctor --stack <stack>'
 
 /**
- * Adds a test for each of these sections of the runbook or the appendix. Its scenario must run every command of that section, and no other.
+ * Adds a test for each of these sections of the runbook or a page for rare repairs. Its scenario must run every command of that section, and no other.
  * An alarm's scenario must also raise that alarm.
  * The tests share one cloud, and a last test checks that their fixes cleared every alarm.
  */

@@ -28,7 +28,7 @@ export function validateUserQueue(props: GivenQueueProps & { readonly handler?: 
   const deadLetterQueue = queue.deadLetterQueue?.queue
   const imported = (what: string): string =>
     `Expected ${what} to be defined in this app, got an imported queue: synth cannot check that it keeps messages long ` +
-    'enough. Define it here, or connect the function yourself; see docs/consumers.md#without-addconsumer.'
+    'enough. Define it here, or connect the function yourself; see docs/consumer-set-ups.md#without-addconsumer.'
   if (resourceOf(queue, CfnQueue) === undefined) return [imported('`queue`')]
   const misplaced = (names: readonly QueueOrMappingProp[], owner: string): string[] =>
     names

@@ -34,7 +34,8 @@ export class PermanentError extends Error {
 /**
  * Throw this from a handler that knows how long to wait, such as from a `Retry-After` header. The next try waits
  * at least that long, but not beyond `giveUpAfter` or for more than 11 hours. Jitter adds up to the same time again,
- * and at most 15 minutes. For a consumer of the older form without `retry`, this is an ordinary failure.
+ * and at most 15 minutes. If the usual backoff is longer, the event waits for that instead. For a consumer of the older
+ * form without `retry`, this is an ordinary failure.
  *
  * @example
  * ```ts
