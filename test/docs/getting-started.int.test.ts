@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { cp, mkdtemp, rm, symlink } from 'node:fs/promises'
+import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
@@ -14,8 +14,20 @@ import { codeBlocks } from '../support/docs/pages.js'
 import { followPage } from './follow-page.js'
 import { Terminal } from './terminal.js'
 
+/** Its call starts after the handler has returned, so it shows only when a second event wakes the function. */
+const FORGETFUL_MAILER = `
+import { createConsumer } from 'serverless-outbox'
+import { mailing } from './mailing.js'
+
+async function send() {
+  await new Promise((resolve) => setTimeout(resolve, 1_000))
+  await fetch('https://api.mail.test/send', { method: 'POST' })
+}
+export const handler = createConsumer(mailing, { NoteWritten: async () => void send() })
+`
+
 // The timeout is long because the tutorial packs the package and installs the CDK.
-it('the tutorial builds a working app, whose test finds a mistake', { timeout: 600_000 }, async () => {
+it('the tutorial builds a working app, whose tests find two mistakes', { timeout: 600_000 }, async () => {
   const base = await mkdtemp(join(tmpdir(), 'outbox-getting-started-'))
   onTestFinished(() => rm(base, { recursive: true }))
   const clone = join(base, 'clone')
@@ -42,4 +54,9 @@ it('the tutorial builds a working app, whose test finds a mistake', { timeout: 6
   await pasteCodeBlocks({ folder, repository: clone }, TESTING_PAGE)
   await plantMistake([join(folder, 'mailer.ts')])
   await expectMistakeFound(terminal.run(`npm test -- ${MAIN_TEST_ARGS.join(' ')}`))
+
+  await writeFile(join(folder, 'mailer.ts'), FORGETFUL_MAILER)
+  await expect(terminal.run('npm test -- app.test.ts -t two')).rejects.toThrow(
+    /"code": .*"OUTBOX_UNAWAITED_CALL"/,
+  )
 })
