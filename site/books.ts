@@ -32,7 +32,11 @@ export function books(): Book[] {
     for (const path of paths) taken.add(path)
     return { title, entries: paths.map((path) => ({ path, label: titleOf(path) })) }
   }
-  const sections = [take('Reference', 'docs/reference/'), take('Design decisions', 'docs/decisions/'), take('More', '')]
+  const sections = [
+    take('Reference', 'docs/reference/'),
+    take('Design decisions', 'docs/decisions/'),
+    take('More', ''),
+  ]
   return [...indexed, { index: REFERENCE_INDEX, sections }]
 }
 
@@ -48,10 +52,12 @@ function readBook(index: string): Book {
 
 /** A line such as `- <case>: [<title>](<page>)` names its page by that case. Other pages keep their title. */
 function entriesIn(text: string, index: string): Entry[] {
-  return [...text.matchAll(/(?:^- ([^[\n]+): )?\[[^\]]+\]\(([^#)]+\.md)\)/gm)].map(([, situation, link = '']) => {
-    const path = posix.join(posix.dirname(index), link)
-    return { path, label: situation ?? titleOf(path) }
-  })
+  return [...text.matchAll(/(?:^- ([^[\n]+): )?\[[^\]]+\]\(([^#)]+\.md)\)/gm)].map(
+    ([, situation, link = '']) => {
+      const path = posix.join(posix.dirname(index), link)
+      return { path, label: situation ?? titleOf(path) }
+    },
+  )
 }
 
 function pagesOf({ index, sections }: Book): string[] {

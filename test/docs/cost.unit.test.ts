@@ -32,7 +32,8 @@ function isClose(shown: string, calculated: string): boolean {
 describe('the cost page, with its method in bench/', () => {
   it.each(costTables(counts))('has the table $header.0 as `npm run bench -- money` prints it', (table) => {
     const [calculated = []] = tablesIn(markdown(table))
-    const shown = [page, ...methods].flatMap(tablesIn).find(([header]) => header?.[0] === table.header[0]) ?? []
+    const shown =
+      [page, ...methods].flatMap(tablesIn).find(([header]) => header?.[0] === table.header[0]) ?? []
     const forgiven = shown.map((cells, row) =>
       cells.map((cell, column) => {
         const expected = calculated[row]?.[column] ?? ''

@@ -50,7 +50,9 @@ describe('links in the docs', () => {
   })
 
   it('the indexes of the three books list every page, except the steps of older releases', () => {
-    const listed = INDEXES.flatMap((index) => parsePage(index).links.map((link) => posix.join(dirname(index), link)))
+    const listed = INDEXES.flatMap((index) =>
+      parsePage(index).links.map((link) => posix.join(dirname(index), link)),
+    )
     const pages = PAGES.filter((path) => path.startsWith('docs/') && !OUTSIDE_THE_BOOKS.test(path))
     expect(pages.filter((path) => !listed.includes(path))).toEqual([...MOVED, 'docs/older-releases.md'])
   })

@@ -12,7 +12,9 @@ import { type Item, items, MINUTE, NOW } from './set-up-formats.js'
 
 const engine = useDynamoDbEngine()
 // An item at the top of a recording counts as part of the outbox's table, also in the tests of earlier releases.
-const { turns, tries } = JSON.parse(readFileSync(new URL('formats/9.json', import.meta.url), 'utf8')).rateLimit
+const { turns, tries } = JSON.parse(
+  readFileSync(new URL('formats/9.json', import.meta.url), 'utf8'),
+).rateLimit
 
 const INTERVAL = 525
 const MESSAGE_ID = '5b0e7c52-93d1-4f6a-8c27-1e4a9d03b7f8'
