@@ -6,6 +6,7 @@ import { listedPages, read, routeOf, titleOf } from './pages.ts'
 
 const BOOK_INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes/README.md'] as const
 const REFERENCE_INDEX = 'docs/reference/README.md'
+const LONGEST_OPEN_GROUP = 20
 
 interface Entry {
   readonly path: string
@@ -28,7 +29,9 @@ export function books(): Book[] {
   const indexed = BOOK_INDEXES.map(readBook)
   const taken = new Set(['README.md', REFERENCE_INDEX, ...indexed.flatMap(pagesOf)])
   const take = (title: string, folder: string): Section => {
-    const paths = listedPages().filter((path) => path.startsWith(folder) && !taken.has(path))
+    // A folder's own index comes first.
+    const all = new Set([`${folder}README.md`, ...listedPages()])
+    const paths = [...all].filter((path) => path.startsWith(folder) && !taken.has(path))
     for (const path of paths) taken.add(path)
     return { title, entries: paths.map((path) => ({ path, label: titleOf(path) })) }
   }
@@ -65,25 +68,29 @@ function pagesOf({ index, sections }: Book): string[] {
 }
 
 export function navigation(): NavItem[] {
-  return books().map(({ index }) => ({ text: titleOf(index), link: routeOf(index) }))
+  return books().map((book) => ({
+    text: titleOf(book.index),
+    link: routeOf(book.index),
+    activeMatch: `(${pagesOf(book).map(routeOf).join('|')})(\\.html)?$`,
+  }))
 }
 
 /**
- * Each page shows its book's sidebar, and the home page shows the manual's. The guide lists two chapters that belong to
- * the later books, so the last book that lists a page wins.
+ * Each page shows its book's sidebar, and the home page shows the manual's. Two chapters of the guide are in a second
+ * book too. They keep the manual's sidebar, so that the button "Next" follows the guide.
  */
 export function sidebars(): Sidebar {
   const byRoute: Sidebar = {}
   for (const book of books()) {
     const sidebar = [itemOf({ path: book.index, label: titleOf(book.index) }), ...book.sections.map(groupOf)]
     byRoute['/'] ??= sidebar
-    for (const path of pagesOf(book)) byRoute[routeOf(path)] = sidebar
+    for (const path of pagesOf(book)) byRoute[routeOf(path)] ??= sidebar
   }
   return byRoute
 }
 
 function groupOf({ title, entries }: Section): SidebarGroup {
-  return { text: title, items: entries.map(itemOf) }
+  return { text: title, items: entries.map(itemOf), collapsed: entries.length > LONGEST_OPEN_GROUP }
 }
 
 function itemOf({ path, label }: Entry): SidebarItem {
