@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { stripVTControlCharacters } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import {
   expectMistakeFound,
@@ -20,7 +21,7 @@ import { createConsumer } from 'serverless-outbox'
 import { mailing } from './mailing.js'
 
 async function send() {
-  await new Promise((resolve) => setTimeout(resolve, 1_000))
+  await new Promise((resolve) => setTimeout(resolve, 50))
   await fetch('https://api.mail.test/send', { method: 'POST' })
 }
 export const handler = createConsumer(mailing, { NoteWritten: async () => void send() })
@@ -56,7 +57,6 @@ it('the tutorial builds a working app, whose tests find two mistakes', { timeout
   await expectMistakeFound(terminal.run(`npm test -- ${MAIN_TEST_ARGS.join(' ')}`))
 
   await writeFile(join(folder, 'mailer.ts'), FORGETFUL_MAILER)
-  await expect(terminal.run('npm test -- app.test.ts -t two')).rejects.toThrow(
-    /"code": .*"OUTBOX_UNAWAITED_CALL"/,
-  )
+  const outcome = await terminal.run('npm test -- app.test.ts -t two').then(() => 'a passing test', String)
+  expect(stripVTControlCharacters(outcome)).toContain('"code": "OUTBOX_UNAWAITED_CALL"')
 })
