@@ -15,6 +15,7 @@ import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
+import { passFullHour } from '../support/cloud/full-hour.js'
 import { shellWords } from '../support/docs/shell.js'
 import { runAwsCli } from './aws-cli.js'
 import { SERVICE_ALARMS, SERVICE_PROCEDURES } from './headings.js'
@@ -185,6 +186,9 @@ testSections(setup, [...SERVICE_ALARMS, ...SERVICE_PROCEDURES], {
     const [bus = '', rule = ''] = cloud.physicalId('Stock/StockOutbox/Reservations/Rule').split('|')
     const setRule = (operation: string) =>
       runAwsCli(cloud, ['events', operation, '--name', rule, '--event-bus-name', bus])
+    // The alarm takes the maximum of five minutes, so the run by hand must come that long after the hourly one.
+    await passFullHour(cloud)
+    await cloud.clock.advance('10m')
     await setRule('disable-rule')
     const [lost, eventId] = [await placeOrder('lost'), await placeOrder('by-hand')]
     await cloud.clock.advance('2h')
