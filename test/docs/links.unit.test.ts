@@ -10,7 +10,7 @@ import { RELEASED_LINKS } from './released-links.js'
 const MOVED = ['docs/iam-conditions.md']
 
 /** The index of each book. */
-const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes/README.md']
+const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes-index.md']
 
 /** These have an index of their own. */
 const OUTSIDE_THE_BOOKS = /^docs\/(decisions|reference)\//

@@ -7,7 +7,7 @@ const SOURCE_LINK = /\]\(([^)]+\.(?:ts|yml))\)/g
 const TERMINAL = ['sh', 'console']
 const INDENTS = ['', '  ', '    ']
 
-it.each(PAGES.filter((page) => page.startsWith('docs/recipes/') && !page.endsWith('/README.md')))(
+it.each(PAGES.filter((page) => page.startsWith('docs/recipes/')))(
   '%s: each block of code is an exact quote from the file that is linked above it',
   (page) => {
     const blocks = codeBlocks(page).filter(({ language }) => !TERMINAL.includes(language))
