@@ -128,4 +128,11 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/operations.md#restore-a-deleted-table',
     'docs/rare-repairs.md#an-event-with-a-copy-of-your-metadata',
   ],
+  '0.13.0': [
+    'docs/consumer-set-ups.md#without-addconsumer',
+    'docs/local-cloud/own-server.md#its-variables',
+    'docs/rate-limits.md',
+    'docs/unit-of-work.md#mistakes-to-avoid',
+    'docs/verify.md#a-consumer-on-another-bus',
+  ],
 }
