@@ -1,29 +1,16 @@
-import { App, Aspects, Duration, Stack } from 'aws-cdk-lib'
+import { App, Aspects, Stack } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
-import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { AwsSolutionsChecks, NagSuppressions } from 'cdk-nag-2'
 import { expect, it } from 'vitest'
-import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { shipping } from './guide-shop-events.js'
+import { addProductionOutbox } from './production-outbox.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
-const SIZE = { memorySize: 256, timeout: Duration.seconds(30) }
 const OURS = /^\/Shop\/(Outbox|DeadLetterKeeper)\//
 
 /** The path of each error's resource, in the guide's stack with this code at its end. */
 function errorsWith(code: string): string[] {
   const stack = new Stack(new App(), 'Shop')
-  runSample(stack, `${sampleWith('docs/guide/08-deploy.md', 'new TransactionalOutbox(')}${code}`, {
-    NagSuppressions,
-    ordersFunction: handlerFunction(stack, 'Orders', SIZE),
-    shippingFunction: handlerFunction(stack, 'Shipping', SIZE),
-    shipping,
-    shipments: new TableV2(stack, 'Shipments', {
-      partitionKey: { name: 'pk', type: AttributeType.STRING },
-      sortKey: { name: 'sk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'expiresAt',
-    }),
-  })
+  runSample(stack, code, { NagSuppressions, outbox: addProductionOutbox(stack) })
   Aspects.of(stack).add(new AwsSolutionsChecks())
   return Annotations.fromStack(stack)
     .findError('*', Match.anyValue())

@@ -2,15 +2,14 @@
 
 import { Lambda } from '@aws-sdk/client-lambda'
 import { SQS } from '@aws-sdk/client-sqs'
-import { App, Duration, Stack, Stage } from 'aws-cdk-lib'
+import { App, Stack, Stage } from 'aws-cdk-lib'
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
-import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, PolicyStatement, Role, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { CodeBuildStep, CodePipeline, CodePipelineSource, ShellStep } from 'aws-cdk-lib/pipelines'
 import { defineConsumer } from 'serverless-outbox'
-import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { signIn } from '../../cli/test/commands/set-up.js'
@@ -18,28 +17,14 @@ import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { runCli, runInShop } from '../support/cli/run-cli.js'
 import { avoidFullHour } from '../support/cloud/full-hour.js'
-import { mail, orderPlaced, shipping } from './guide-shop-events.js'
+import { mail, orderPlaced } from './guide-shop-events.js'
+import { addProductionOutbox, DEPLOY } from './production-outbox.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
-const DEPLOY = 'docs/guide/08-deploy.md'
 const PIPELINES = 'docs/pipelines.md'
 const DENIED = /lack permission|not authorized|^unknown /m
-const SIZE = { memorySize: 256, timeout: Duration.seconds(30) }
 
 useShortPolls()
-
-function addProductionOutbox(stack: Stack): TransactionalOutbox {
-  return runSample(stack, `${sampleWith(DEPLOY, 'new TransactionalOutbox(')}return outbox`, {
-    ordersFunction: handlerFunction(stack, 'Orders', SIZE),
-    shippingFunction: handlerFunction(stack, 'Shipping', SIZE),
-    shipping,
-    shipments: new TableV2(stack, 'Shipments', {
-      partitionKey: { name: 'pk', type: AttributeType.STRING },
-      sortKey: { name: 'sk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'expiresAt',
-    }),
-  })
-}
 
 /** The local cloud gives out only the credentials of functions, so each role gets one. */
 function setUpApp(): App {
