@@ -6,6 +6,8 @@ import type { ITopic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
 import {
   type AddConsumerProps,
+  type AddDefinedConsumerProps,
+  type DefinedConsumerProps,
   OutboxConsumer,
   type OutboxConsumerProps,
   TransactionalOutbox,
@@ -40,6 +42,16 @@ describe('the types of the props beside a definition', () => {
       for (const definition of [shipping, ledger, audit]) outbox.addConsumer(definition, { handler })
       new OutboxConsumer(outbox, 'A', shipping, { handler, outbox })
       new OutboxConsumer(outbox, 'A', ledger, { handler, eventBus, source: 'orders', monitoring: { topic } })
+    }))
+
+  it('accept settings that several consumers share', () =>
+    compiles(() => {
+      const ofAny: Omit<AddDefinedConsumerProps, 'handler' | 'hold'> = { batchSize: 5 }
+      const ofInboxes: Omit<AddDefinedConsumerProps<'transaction' | 'outside', undefined>, 'handler'> = {}
+      const ofTransaction: DefinedConsumerProps<'transaction'> = { handler }
+      outbox.addConsumer(shipping, { ...ofAny, handler })
+      outbox.addConsumer(shipping, { ...ofInboxes, handler })
+      new OutboxConsumer(outbox, 'A', shipping, { ...ofTransaction, outbox })
     }))
 
   it('refuse what the definition decides', () =>
