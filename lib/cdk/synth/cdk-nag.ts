@@ -129,13 +129,6 @@ export function acknowledgeFindings(scope: Construct, wildcards?: Wildcards): vo
     acknowledgeObjects(scope, 'SweeperRole', wildcards.archivedObjects)
 }
 
-export function acknowledgeRateLimitTable(scope: Construct, tableId: string): void {
-  acknowledge(scope, tableId, {
-    'AwsSolutions-DDB3':
-      'The table only holds the time of the next turn, and counts of failures. A backup of those would be out of date.',
-  })
-}
-
 /** For the role of a function in a VPC. */
 export function acknowledgeInterfaces(scope: Construct, roleId: string): void {
   acknowledge(scope, roleId, INTERFACES)
