@@ -57,3 +57,8 @@ const CHECK_SECONDS = 15 * 60
 export function usualHoldWait(retrySeconds: number, age: number, hasRetry: boolean): number {
   return Math.max(retrySeconds, hasRetry ? Math.max(Math.min(age / 10, CHECK_SECONDS), age / 100) : 0)
 }
+
+/** For how many seconds an event may fail before an alarm fires. Retries cure most failures sooner. */
+export function failingAfterSeconds(giveUpSeconds: number): number {
+  return Math.min(15 * 60, Math.ceil(giveUpSeconds / 4))
+}

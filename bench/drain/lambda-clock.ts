@@ -7,7 +7,7 @@ import type { Clock } from '../../lib/util/clock.js'
 export const WHOLE_PROCESSOR = 1_769
 
 /** We assume that a function can save up its share for this long while it waits. Milliseconds. */
-const QUOTA_PERIOD = 20
+export const QUOTA_PERIOD = 20
 
 interface Wait {
   readonly endsAt: number

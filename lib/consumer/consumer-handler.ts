@@ -39,7 +39,7 @@ export function createConsumerWithoutInbox<
   Definition extends ConsumerDefinition<ConsumedDefinition, 'repeatable'>,
 >(
   definition: Definition,
-  handlers: ConsumerHandlers<Definition>,
+  handlers: Readonly<ConsumerHandlers<Definition>>,
   options?: ConsumerHandlerOptions<'repeatable'>,
 ): ConsumerHandler
 /**

@@ -1,3 +1,4 @@
+import { failingAfterSeconds } from '../../limits.js'
 import { backoff } from '../../util/backoff.js'
 import { isPermanent, isRetryLater } from './handler-errors.js'
 import type { Receipt } from './queue-record.js'
@@ -44,7 +45,8 @@ export interface RetryState {
 
 /** Keeps each message's retry state. */
 export interface RetryStore {
-  read(messageId: string): Promise<RetryState>
+  /** @param maxWait the milliseconds for which a store may try again after an error */
+  read(messageId: string, maxWait?: number): Promise<RetryState>
   write(messageId: string, state: RetryState): Promise<void>
 }
 
@@ -118,6 +120,22 @@ export function secondsLeftToTry(
   { secondsSinceFirstTry, secondsSinceSent }: Try,
 ): number {
   return Math.min(giveUpSeconds - secondsSinceFirstTry, retentionSeconds * FAILING_SHARE - secondsSinceSent)
+}
+
+/**
+ * Returns the age to report for a failure of an event whose retries may have waited behind a backlog. That waiting must
+ * raise no alarm. So the age stays at the alarm's threshold until the event's own backoffs would have passed it.
+ */
+export function ageWithoutBacklog(schedule: RetrySchedule, current: Try, error: unknown): number {
+  const { baseSeconds, capSeconds, giveUpSeconds } = schedule
+  const threshold = failingAfterSeconds(giveUpSeconds)
+  const requested = isRetryLater(error) ? error.seconds : 0
+  let backoffs = 0
+  for (let tries = 1; tries < current.number; tries += 1)
+    backoffs += Math.max(requested, backoff({ tries, base: baseSeconds, cap: capSeconds, random: () => 1 }))
+  return backoffs > threshold
+    ? current.secondsSinceFirstTry
+    : Math.min(current.secondsSinceFirstTry, threshold)
 }
 
 /**

@@ -3,6 +3,7 @@ import { DEFAULT_TTL_ATTRIBUTE } from '../../environment.js'
 import { RATE_LIMIT_KEY } from '../../rate-limit-variable.js'
 import type { Clock } from '../../util/clock.js'
 import { RETRY_STATE_SECONDS, type RetryState, type RetryStore } from '../message/retry-schedule.js'
+import { AFTER_ERROR } from './turns.js'
 
 /**
  * Stores each message's retry state in the rate limit's table, because the consumer may have no inbox. SQS's receive
@@ -19,7 +20,20 @@ export class LimitedRetryStore implements RetryStore {
     this.#clock = clock
   }
 
-  async read(messageId: string): Promise<RetryState> {
+  /** It keeps trying, because each message that goes back to the queue uses up a receive. */
+  async read(messageId: string, maxWait = 0): Promise<RetryState> {
+    const deadline = this.#clock.now() + maxWait
+    for (;;) {
+      try {
+        return await this.#readOnce(messageId)
+      } catch (error) {
+        if (this.#clock.now() + 2 * AFTER_ERROR > deadline) throw error
+        await this.#clock.sleep(AFTER_ERROR)
+      }
+    }
+  }
+
+  async #readOnce(messageId: string): Promise<RetryState> {
     const { Item } = await this.#client.send(
       new GetItemCommand({ ...this.#locate(messageId), ConsistentRead: true }),
     )

@@ -15,6 +15,8 @@ interface QueueSettings {
   readonly arn: string
   readonly visibilitySeconds: number
   readonly maxReceiveCount: number
+  /** Whether a message that comes again goes behind those that are waiting, as it may in a standard queue. */
+  readonly retriesGoLast: boolean
 }
 
 /** As much of SQS as a consumer can tell apart. It runs on the test's fake timers. */
@@ -76,7 +78,7 @@ export class ModelledQueue implements ConsumerQueue {
   }
 
   #takeVisible(batchSize: number): Message[] {
-    const { arn, visibilitySeconds, maxReceiveCount } = this.#settings
+    const { arn, visibilitySeconds, maxReceiveCount, retriesGoLast } = this.#settings
     const isHidden = ({ visibleAt }: Message) => visibleAt > Date.now()
     const all = [...this.#messages.values()]
     const blocked = new Set(arn.endsWith('.fifo') ? all.filter(isHidden).map(({ group }) => group) : [])
@@ -94,6 +96,7 @@ export class ModelledQueue implements ConsumerQueue {
       message.visibleAt = Date.now() + visibilitySeconds * 1000
       this.mostReceives = Math.max(this.mostReceives, message.receives)
       batch.push(message)
+      if (retriesGoLast && this.#messages.delete(message.id)) this.#messages.set(message.id, message)
     }
     return batch
   }

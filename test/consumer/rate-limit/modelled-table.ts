@@ -1,9 +1,9 @@
 import type { UpdateItemInput } from '@aws-sdk/client-dynamodb'
-import { TurnsItem } from '../../../bench/rate-limit/turns-item.js'
+import { ModelledItem } from '../../../bench/rate-limit/modelled-item.js'
 
 /** The rate limit's table. It knows only the package's own requests. */
 export class ModelledTable {
-  readonly #turns = new TurnsItem()
+  readonly #turns = new ModelledItem()
   readonly #retryStates = new Map<string, object>()
 
   answer(input: Partial<UpdateItemInput>): object {
