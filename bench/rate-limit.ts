@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { PRICE } from './money/prices.js'
-import { type BacklogResult, runBacklog } from './rate-limit/backlog.js'
+import { type BacklogResult, MEGABYTES, runBacklog } from './rate-limit/backlog.js'
 import { deployConsumer } from './rate-limit/deployment.js'
 import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 
@@ -35,14 +35,63 @@ const CASES: readonly Case[] = [
     backlog: Math.max(1_000, events * 100),
   })),
 ]
+
+interface HardCase extends Omit<Case, 'seconds' | 'sleepingBatchSize'> {
+  /** In seconds. The provider takes that long to answer. @default - none, and it answers in `QUICK.answer` */
+  readonly handlerTime?: number
+  readonly cpu?: number
+  readonly batchSize?: number
+}
+
+/** Milliseconds. */
+const QUICK = { answer: 200, cpu: 0 } as const
+const HARD_CASES: readonly HardCase[] = [
+  { name: 'small function', events: 14, timeout: 30, backlog: 3_000, cpu: 40 },
+  { name: 'answers in 3 s', events: 14, timeout: 30, backlog: 3_000, handlerTime: 3 },
+  { name: 'answers in 30 s', events: 2, timeout: 190, backlog: 3_000, handlerTime: 30 },
+  {
+    name: 'answers in 30 s, no batches',
+    events: 2,
+    timeout: 190,
+    backlog: 3_000,
+    handlerTime: 30,
+    batchSize: 1,
+  },
+]
 const TINY_BACKLOG = 20
 /** The lowest `maxConcurrency`. The sleeping handler gets it, and runs one event at a time. */
 const SLEEPING_INVOCATIONS = 2
-const GIGABYTES = 0.25
+const GIGABYTES = MEGABYTES / 1_024
 const MONTH_SECONDS = 30 * 24 * 3_600
 
-/** Compares a consumer that has a `RateLimit` with a handler that sleeps before each call, in exact time. */
-export async function rateLimit({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
+/** Measures the share of the rate that a `RateLimit` reaches, and its bill, in exact time. */
+export async function rateLimit(run: BenchRun): Promise<readonly Figure[]> {
+  return [...(await compareWithSleeping(run)), ...(await measureHardCases(run))]
+}
+
+async function measureHardCases({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
+  const figures: Figure[] = []
+  for (const { name, events, timeout, handlerTime, cpu = QUICK.cpu, batchSize, ...one } of HARD_CASES) {
+    const backlog = isTiny ? TINY_BACKLOG : one.backlog
+    log(`Handling ${backlog} events at ${events} a second: ${name} …`)
+    const limit = {
+      events,
+      per: Duration.seconds(1),
+      handlerTime: handlerTime === undefined ? undefined : Duration.seconds(handlerTime),
+    }
+    const deployment = deployConsumer({ timeout: Duration.seconds(timeout), limit, batchSize })
+    const answer = limit.handlerTime?.toMilliseconds() ?? QUICK.answer
+    const result = await runBacklog(deployment, { backlog, answer, cpu })
+    figures.push(
+      figure(`${name}: share of the rate`, (100 * backlog) / events / result.seconds, '%'),
+      figure(`${name}: a million events`, (costOf(result) * 1e6) / backlog, 'USD'),
+    )
+  }
+  return figures
+}
+
+/** The alternative to a `RateLimit` is a handler that sleeps before each call. */
+async function compareWithSleeping({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const figures: Figure[] = []
   for (const one of CASES) {
     const { name, events, seconds, sleepingBatchSize } = one
@@ -51,11 +100,11 @@ export async function rateLimit({ log, isTiny }: BenchRun): Promise<readonly Fig
     log(`Handling ${backlog} events at ${name}, with a RateLimit and with a sleeping handler …`)
     const limited = await runBacklog(
       deployConsumer({ timeout, limit: { events, per: Duration.seconds(seconds) } }),
-      { backlog },
+      { ...QUICK, backlog },
     )
     const sleeping = await runBacklog(
       deployConsumer({ timeout, batchSize: sleepingBatchSize, maxConcurrency: SLEEPING_INVOCATIONS }),
-      { backlog, sleep: (SLEEPING_INVOCATIONS * seconds * 1_000) / events },
+      { ...QUICK, backlog, sleep: (SLEEPING_INVOCATIONS * seconds * 1_000) / events },
     )
     if (
       limited.starts.some((start, index) => start - (limited.starts[index - events] ?? 0) < seconds * 1_000)

@@ -1,22 +1,29 @@
-// Runs the real `createConsumer` through a backlog in exact time: computing takes no time, and the clock jumps from one
-// wait to the next. Lambda's poller, DynamoDB and the provider are models.
+// Runs the real `createConsumer` through a backlog in exact time, in which the clock jumps from one wait to the next.
+// Lambda's poller, its processors, DynamoDB and the provider are models.
 
 import type { DynamoDBClient, UpdateItemInput } from '@aws-sdk/client-dynamodb'
 import { createConsumer } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import type { Clock } from '../../lib/util/clock.js'
+import { seededRandom } from '../../local/cloud/time/seeded-random.js'
 import { LambdaClock, WHOLE_PROCESSOR } from '../drain/lambda-clock.js'
 import { counted } from '../handlers/counter.js'
 import { type Deployment, mailer, RESOURCE } from './deployment.js'
-import { TurnsItem } from './turns-item.js'
+import { ModelledItem } from './modelled-item.js'
+import { Processor } from './processor.js'
 
 /** Milliseconds. A receive is not billed. */
-const LATENCY = { provider: 200, table: 8, receive: 30 } as const
+const LATENCY = { table: 8, receive: 30 } as const
+export const MEGABYTES = 256
 const SILENT = { POWERTOOLS_LOG_LEVEL: 'SILENT', POWERTOOLS_METRICS_DISABLED: 'true' } as const
 
 interface BacklogOptions {
   /** The number of events. */
   readonly backlog: number
+  /** The provider's usual milliseconds for an answer. Each answer takes from half to one and a half times that. */
+  readonly answer: number
+  /** The handler's work before its call, in milliseconds of a whole processor. */
+  readonly cpu: number
   /** The handler sleeps for these milliseconds before its call, and gets one event at a time. @default - it does not */
   readonly sleep?: number
 }
@@ -47,37 +54,44 @@ export async function runBacklog(deployment: Deployment, options: BacklogOptions
 
 async function drainQueue(
   { timeout, batchSize, maxConcurrency }: Deployment,
-  { backlog, sleep }: BacklogOptions,
+  { backlog, answer, cpu, sleep }: BacklogOptions,
 ): Promise<BacklogResult> {
   const clock = new LambdaClock(WHOLE_PROCESSOR, () => 0)
   const tables = new Tables(clock)
   const starts: number[] = []
-  const callProvider = async (): Promise<void> => {
-    if (sleep !== undefined) await clock.sleep(sleep)
-    starts.push(clock.now())
-    await clock.sleep(LATENCY.provider)
-  }
-  const client = tables as unknown as DynamoDBClient
-  const options = { client, clock, ...(sleep !== undefined && { concurrency: 1 }) }
-  const instances = Array.from({ length: maxConcurrency }, () =>
-    createConsumer(mailer, { [counted.type]: callProvider }, options),
-  )
+  const random = seededRandom(1)
+  const instances = Array.from({ length: maxConcurrency }, () => {
+    const processor = new Processor(clock, MEGABYTES)
+    const callProvider = async (): Promise<void> => {
+      if (sleep !== undefined) await processor.sleep(sleep)
+      processor.compute(cpu)
+      await processor.call(() => {
+        starts.push(clock.now())
+        return clock.sleep(answer * (0.5 + random()))
+      })
+    }
+    const send = ({ input }: { readonly input: UpdateItemInput }): Promise<object> =>
+      processor.call(() => tables.answer(input))
+    const client = { config: {}, send } as unknown as DynamoDBClient
+    const options = { client, clock: processor, random, ...(sleep !== undefined && { concurrency: 1 }) }
+    return { processor, handler: createConsumer(mailer, { [counted.type]: callProvider }, options) }
+  })
   // An instance loads modules in real time, and the clock would not wait for that.
-  await Promise.all(instances.map((handler) => handler({ Records: [] })))
+  await Promise.all(instances.map(({ handler }) => handler({ Records: [] })))
 
   const began = clock.now()
   const queue = Array.from({ length: backlog }, (_, index) => queueRecord(`m-${index}`, began))
   const billed: number[] = []
   await Promise.all(
-    instances.map(async (handler) => {
+    instances.map(async ({ processor, handler }) => {
       while (queue.length > 0) {
         const Records = queue.splice(0, batchSize)
-        await clock.sleep(LATENCY.receive)
+        await processor.sleep(LATENCY.receive)
         const invokedAt = clock.now()
-        const getRemainingTimeInMillis = (): number => invokedAt + timeout - clock.now()
+        const getRemainingTimeInMillis = (): number => invokedAt + timeout - processor.now()
         const { batchItemFailures } = await handler({ Records }, { getRemainingTimeInMillis })
         if (batchItemFailures.length > 0) throw new Error('An event of the backlog went back to the queue')
-        billed.push(clock.now() - invokedAt)
+        billed.push(processor.now() - invokedAt)
       }
     }),
   )
@@ -100,18 +114,17 @@ function queueRecord(id: string, sentAt: number): object {
   }
 }
 
-/** Stands in for DynamoDB's client. It has the limit's item, and accepts all of the inbox's calls. */
+/** Stands in for DynamoDB. It has the limit's item, and accepts all of the inbox's calls. */
 class Tables {
-  readonly config: object = {}
   turnWrites = 0
   readonly #clock: Clock
-  readonly #turns = new TurnsItem()
+  readonly #turns = new ModelledItem()
 
   constructor(clock: Clock) {
     this.#clock = clock
   }
 
-  async send({ input }: { readonly input: UpdateItemInput }): Promise<object> {
+  async answer(input: UpdateItemInput): Promise<object> {
     await this.#clock.sleep(LATENCY.table / 2)
     try {
       if (input.Key?.['pk']?.S !== 'TURNS') return {}
