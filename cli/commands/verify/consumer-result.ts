@@ -6,7 +6,7 @@ import { shellWord } from '../text.js'
 import type { CheckedConsumer, UncheckedConsumer } from './checked-consumers.js'
 import type { CheckedEvent } from './checked-event.js'
 import type { ReconciledConsumer } from './reconciler.js'
-import { describeReason, UNKNOWN_REASONS } from './unknown-reasons.js'
+import { chooseWording, describeReason } from './unknown-reasons.js'
 import { type ConsumerResult, type ListedEvent, NO_EVENTS } from './verification.js'
 
 export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult {
@@ -20,7 +20,7 @@ export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult
     unknown: [...tally.unknown.values()].map((group) => ({
       code: group.code,
       reason: describeReason(group),
-      next: UNKNOWN_REASONS[group.code].next,
+      next: chooseWording(group).next,
       events: group.events,
       eventIds: group.examples.map(({ eventId }) => eventId),
     })),

@@ -1,5 +1,7 @@
 // Every reason why `verify` cannot tell whether an event was handled, with its next step. Scripts read the codes, so
 // never rename one. docs/reference/unknown-events.md is made from this list.
+//
+// A reason's words must be true in every case. Words that claim more go into `ifProven`, and are used only with that proof.
 
 export const UNKNOWN_REASONS = {
   queued: {
@@ -28,12 +30,15 @@ export const UNKNOWN_REASONS = {
     next: 'Resend those, and verify again',
   },
   effectRunning: {
-    sentence: 'The handler has started, and has not finished yet',
+    sentence: 'The event is waiting for its turn of a rate limit, or its handler is running',
     next: 'Verify again in a few minutes',
+    ifProven: { sentence: 'The handler has started, and has not finished yet' },
   },
   effectUnfinished: {
-    sentence: 'The handler started and never finished',
+    sentence:
+      'The function stopped while the event was waiting for its turn of a rate limit, or while its handler was running',
     next: 'Ask the provider whether the effect happened',
+    ifProven: { sentence: 'The handler started and never finished' },
   },
   noInbox: { sentence: 'The consumer has no inbox', next: 'Check its effects yourself, or give it an inbox' },
   bareEvent: {
@@ -97,8 +102,21 @@ export interface UnknownReason {
   readonly code: UnknownCode
   /** A figure or a cause that belongs to this case. */
   readonly detail?: string
+  /** Whether there is proof for what the reason's `ifProven` says. */
+  readonly isProven?: boolean
 }
 
-export function describeReason({ code, detail }: UnknownReason): string {
-  return `${UNKNOWN_REASONS[code].sentence}${detail === undefined ? '' : ` (${detail})`}`
+interface Wording {
+  readonly sentence: string
+  readonly next: string
+  readonly ifProven?: Partial<Wording>
+}
+
+export function chooseWording({ code, isProven }: UnknownReason): Wording {
+  const wording: Wording = UNKNOWN_REASONS[code]
+  return isProven ? { ...wording, ...wording.ifProven } : wording
+}
+
+export function describeReason(reason: UnknownReason): string {
+  return `${chooseWording(reason).sentence}${reason.detail === undefined ? '' : ` (${reason.detail})`}`
 }

@@ -24,7 +24,7 @@ export type Verdict =
 
 export interface VerdictFacts extends Omit<ArrivalFacts, 'isHeld'> {
   readonly event: Omit<CheckedEvent, 'type' | 'aggregateType' | 'aggregateId'>
-  readonly consumer: Pick<Consumer, 'inbox'>
+  readonly consumer: Pick<Consumer, 'inbox' | 'rateLimit'>
   /** What the consumer's deployments say about the event. */
   readonly expectation: Exclude<Expectation, { kind: 'unwanted' }>
   /** Only for an ordered consumer, and an event that has a version. */
@@ -45,9 +45,9 @@ export function classifyEvent(facts: VerdictFacts): Verdict {
   const isStillToCome = progress !== undefined && !isOvertaken
 
   const arrival = findArrival({ ...facts, isHeld: isStillToCome && progress.heldIds.includes(event.eventId) })
-  if (arrival?.kind === 'running') return unknown('effectRunning')
+  if (arrival?.kind === 'running') return unknownClaim('effectRunning', facts)
   if (facts.hasKeptLetter && arrival?.kind !== 'handled') return { kind: 'dead' }
-  if (arrival?.kind === 'unfinished') return unknown('effectUnfinished')
+  if (arrival?.kind === 'unfinished') return unknownClaim('effectUnfinished', facts)
   if (arrival !== undefined) return { kind: arrival.kind }
 
   const { isSkipped, isBeforeRestart } = checkSkips(facts)
@@ -70,6 +70,11 @@ export function classifyEvent(facts: VerdictFacts): Verdict {
 
 function unknown(code: UnknownCode, detail?: string): Verdict {
   return { kind: 'unknown', reason: { code, detail } }
+}
+
+/** With a rate limit, the inbox's claim comes before the wait for a turn, so it does not prove that the handler started. */
+function unknownClaim(code: UnknownCode, { consumer }: VerdictFacts): Verdict {
+  return { kind: 'unknown', reason: { code, isProven: consumer.rateLimit === undefined } }
 }
 
 /** Whether the event should have reached the consumer's queue. */

@@ -157,3 +157,30 @@ it('recovers an event that EventBridge could not deliver, and erases it afterwar
     out: expect.stringMatching(/^table +1$/m),
   })
 })
+
+it('`verify` and `history` do not say that a handler started after a crash during the wait', async () => {
+  const since = new Date(cloud.clock.now()).toISOString()
+  const ids = await publish('News', 3)
+  await untilSent(1, 1)
+  await cloud.kill(NEWS)
+  // The claims expire with the function's timeout, and the messages stay hidden for six times as long.
+  await cloud.clock.advance('90s')
+  const waiting = ids.filter((id) => !provider.sent.includes(id))
+
+  const { code, out } = await run(`verify --json --since ${since}`)
+  const { unknown } = JSON.parse(out).consumers[0]
+  expect(code).toBe(0)
+  expect(unknown).toContainEqual(
+    expect.objectContaining({
+      code: 'effectUnfinished',
+      reason: expect.stringContaining('waiting for its turn'),
+    }),
+  )
+  let histories = ''
+  for (const id of waiting) histories += (await run(`history Mail/${id}`)).out
+  expect(histories).toMatch(/News +unknown .*waiting for its turn/)
+  expect(out + histories).not.toMatch(/handler (has )?started/)
+
+  await untilSent(ids.length, 30)
+  expect(provider.sent.toSorted()).toEqual(ids.toSorted())
+})

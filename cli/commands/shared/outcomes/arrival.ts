@@ -22,9 +22,9 @@ export type Arrival =
   | Extract<InboxRecord, { kind: 'handled' }>
   | { readonly kind: 'dead'; readonly letter: ShownLetter }
   | { readonly kind: 'dropped'; readonly drop: DropRecord }
-  /** The handler has started an outside effect, and its invocation has not timed out yet. */
+  /** An invocation has claimed the event for an outside effect, and has not timed out yet. */
   | { readonly kind: 'running' }
-  /** The handler started an outside effect, and its invocation has ended without a result. */
+  /** An invocation claimed the event for an outside effect, and has ended without a result. */
   | { readonly kind: 'unfinished' }
   | { readonly kind: 'held' }
 

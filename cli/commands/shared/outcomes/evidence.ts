@@ -57,7 +57,10 @@ export type InboxRecord =
       readonly before?: number
       readonly isOfFormerEffects?: true
     }
-  /** The handler has started an outside effect. `until` is when that invocation times out, in milliseconds. */
+  /**
+   * An invocation has claimed the event for an outside effect. `until` is when it times out, in milliseconds. With a rate
+   * limit, the claim comes before the wait for a turn, so the handler may not have started.
+   */
   | { readonly kind: 'started'; readonly until: number }
   | { readonly kind: 'absent' }
   | { readonly kind: 'unread'; readonly error: string; readonly cause?: unknown }

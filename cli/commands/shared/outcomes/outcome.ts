@@ -49,7 +49,7 @@ export type OutcomeKind =
   | 'dead'
   | 'dropped'
   | 'held'
-  /** The handler began an outside effect, and has not finished it. */
+  /** The inbox has a claim for an outside effect, and no result. With a rate limit, the handler may not have started. */
   | 'started'
   | 'notMeant'
   | 'unpublished'
@@ -83,10 +83,16 @@ export function classifyOutcome(facts: Facts): Outcome {
   )
 }
 
-const RUNNING = 'The handler has started, and has not finished yet.'
-/** The inbox's claim comes before the wait for a turn. */
-const WAITING_OR_RUNNING = 'The event is waiting for its turn of the rate limit, or its handler is running.'
-const UNFINISHED = 'The handler started and never finished, so the effect may have happened.'
+const CLAIM_NOTES = {
+  running: 'The handler has started, and has not finished yet.',
+  unfinished: 'The handler started and never finished, so the effect may have happened.',
+}
+/** The inbox's claim comes before the wait for a turn, so it does not prove that the handler started. */
+const RATE_LIMITED_CLAIM_NOTES: typeof CLAIM_NOTES = {
+  running: 'The event is waiting for its turn of the rate limit, or its handler is running.',
+  unfinished:
+    'The function stopped while the event was waiting for its turn of the rate limit, or while its handler was running. So the effect may have happened.',
+}
 
 function classifyByArrival(facts: Facts): Outcome | undefined {
   const { event, consumer, record, progress, drops, positionHistory, now } = facts
@@ -95,23 +101,24 @@ function classifyByArrival(facts: Facts): Outcome | undefined {
   const isPassed = positionHistory !== undefined && hasPassed(progress, event.position)
   const isHeld = progress.heldIds.includes(event.eventId) && !isPassed
   const arrival = findArrival({ record, letter, drop, isHeld, now })
-  const hasStarted = record.kind === 'started'
+  const isClaimed = record.kind === 'started'
+  const notes = consumer.hasRateLimit ? RATE_LIMITED_CLAIM_NOTES : CLAIM_NOTES
   switch (arrival?.kind) {
     case 'handled':
       return { kind: 'handled', state: 'handled', note: describeHandled(arrival, letter) }
     case 'running':
-      return { kind: 'started', state: 'waiting', note: consumer.hasRateLimit ? WAITING_OR_RUNNING : RUNNING }
+      return { kind: 'started', state: 'waiting', note: notes.running }
     case 'unfinished':
-      return { kind: 'started', state: 'unknown', note: UNFINISHED }
+      return { kind: 'started', state: 'unknown', note: notes.unfinished }
     case 'dead':
       return {
         kind: 'dead',
         state: 'dead',
-        note: describeLetter(arrival.letter) + (hasStarted ? `. ${UNFINISHED}` : ''),
+        note: describeLetter(arrival.letter) + (isClaimed ? `. ${notes.unfinished}` : ''),
       }
     case 'dropped':
-      return hasStarted
-        ? { kind: 'dropped', state: 'unknown', note: UNFINISHED }
+      return isClaimed
+        ? { kind: 'dropped', state: 'unknown', note: notes.unfinished }
         : { kind: 'dropped', state: 'dropped', note: describeDrop(arrival.drop) }
     case 'held':
       return { kind: 'held', state: 'waiting', note: `The event is held, and ${describeWait(facts)}.` }

@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import type { SkipRecord } from '../../../commands/shared/events/drop-records.js'
 import { countShortfall } from '../../../commands/verify/backlog.js'
+import { describeReason } from '../../../commands/verify/unknown-reasons.js'
 import { classifyEvent, type VerdictFacts } from '../../../commands/verify/verdict.js'
 
 const DAY = 86_400_000
@@ -97,6 +98,26 @@ it.each<[string, Partial<VerdictFacts>, string]>([
 ])('classifies an event if %s', (_, facts, kind) => {
   const verdict = classifyEvent({ ...LOST, ...facts })
   expect(verdict.kind === 'unknown' ? verdict.reason.code : verdict.kind).toBe(kind)
+})
+
+it.each([
+  ['effectRunning', NOW + 1, 'The handler has started, and has not finished yet'],
+  ['effectUnfinished', NOW, 'The handler started and never finished'],
+])('says for %s that the handler started only without a rate limit', (code, until, sentence) => {
+  const explain = (rateLimit?: { maxWaitSeconds: number }): string => {
+    const verdict = classifyEvent({
+      ...LOST,
+      consumer: { inbox, rateLimit },
+      record: { kind: 'started', until },
+    })
+    return verdict.kind === 'unknown'
+      ? `${verdict.reason.code}: ${describeReason(verdict.reason)}`
+      : verdict.kind
+  }
+
+  expect(explain()).toBe(`${code}: ${sentence}`)
+  expect(explain({ maxWaitSeconds: 30 })).toMatch(new RegExp(`^${code}: .*waiting for its turn`))
+  expect(explain({ maxWaitSeconds: 30 })).not.toContain('started')
 })
 
 it.each([

@@ -203,3 +203,20 @@ it('does not say that the handler has started if the event may be waiting for it
     'waiting: The event is waiting for its turn of the rate limit, or its handler is running.',
   )
 })
+
+it.each<[string, Given, string]>([
+  ['an event', {}, 'unknown'],
+  ['a dead letter', { letters }, 'dead'],
+  ['a dropped event', { drops: dropsOf('Mail') }, 'unknown'],
+])(
+  'says that the handler started on %s with an expired claim only without a rate limit',
+  (_, given, state) => {
+    const crashed: Given = { ...given, record: { kind: 'started', until: 0 } }
+    const limited = classify({ ...crashed, hasRateLimit: true })
+
+    expect(classify(crashed).note).toContain('The handler started and never finished')
+    expect(limited.note).not.toContain('handler started')
+    expect(limited.note).toMatch(/waiting for its turn.*effect may have happened/)
+    expect(limited.state).toBe(state)
+  },
+)
