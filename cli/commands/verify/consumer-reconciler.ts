@@ -169,6 +169,9 @@ export class ConsumerReconciler {
         this.#tally.addUnknown(open, { code: 'heldWithoutMessage' })
       else this.#close(open)
     }
+    // A long backlog exceeds `MAX_OPEN` too. So advise resending the oldest events only if they are missing.
+    if (lost.size > 0 && lost.size === this.#open.filter(isOutstanding).length)
+      this.#tally.markProven('tooMany')
     return { tally: this.#tally, missing: sortForSending(missing), lostAtLeast }
   }
 

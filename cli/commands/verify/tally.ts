@@ -53,6 +53,12 @@ export class Tally {
     this.add({ ...classified, verdict: { kind: 'unknown', reason } })
   }
 
+  /** Lets the group of this reason, if there is one, use the reason's `ifProven`. */
+  markProven(code: UnknownCode): void {
+    const group = this.unknown.get(code)
+    if (group !== undefined) this.unknown.set(code, { ...group, isProven: true })
+  }
+
   /** Whether a replay of this span sends no dead or unknown event. A `type` of null stands for all types. */
   isSafeToReplay(type: string | null, { from, to }: Span): boolean {
     return [...this.#unsafeToReplay].every(

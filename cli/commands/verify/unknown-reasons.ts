@@ -27,7 +27,8 @@ export const UNKNOWN_REASONS = {
   },
   tooMany: {
     sentence: 'More than 50,000 events are not handled, and a run checks only the oldest',
-    next: 'Resend those, and verify again',
+    next: 'Take the step that the report gives for the oldest, and verify again',
+    ifProven: { next: 'Resend those, and verify again' },
   },
   effectRunning: {
     sentence: 'The event is waiting for its turn of a rate limit, or its handler is running',

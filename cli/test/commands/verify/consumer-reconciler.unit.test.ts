@@ -3,7 +3,9 @@ import { FakeClock, START } from '../../../../test/support/fake-clock.js'
 import { MAX_TRANSIT_MS } from '../../../commands/shared/consumers/queue-backlog.js'
 import type { CheckedEvent } from '../../../commands/verify/checked-event.js'
 import { ConsumerReconciler, MAX_OPEN } from '../../../commands/verify/consumer-reconciler.js'
+import { toConsumerResult } from '../../../commands/verify/consumer-result.js'
 import type { ClassifiedEvent, SubscribedEvent } from '../../../commands/verify/consumer-snapshot.js'
+import type { ReconciledConsumer } from '../../../commands/verify/reconciler.js'
 
 const HOUR = 3_600_000
 
@@ -50,8 +52,11 @@ async function reconcile(
     },
   })
   await reconciler.addEvents(events)
-  const { tally, missing, lostAtLeast } = await reconciler.finish(clock, () => undefined)
+  const result = await reconciler.finish(clock, () => undefined)
+  const { tally, missing, lostAtLeast } = result
+  const { unknown } = toConsumerResult({ ...result, consumer: { name: 'Mail' } } as ReconciledConsumer)
   return {
+    nextSteps: Object.fromEntries(unknown.map(({ code, next }) => [code, next])),
     counts: tally.counts,
     unknown: [...tally.unknown.values()].map((group) => ({
       ...group,
@@ -204,9 +209,27 @@ it("sorts by time, but by version if the writers' clocks disagree", async () => 
   ])
 })
 
-it('remembers only the oldest of a huge loss, and counts the rest', async () => {
-  const events = Array.from({ length: MAX_OPEN + 2 }, (_, number) => eventOf(`e${number}`, HOUR + number))
-  const { counts, unknown } = await reconcile(events)
+function tooManyEvents(): SubscribedEvent[] {
+  return Array.from({ length: MAX_OPEN + 2 }, (_, number) => eventOf(`e${number}`, HOUR + number))
+}
+
+it('remembers only the oldest of a huge loss, counts the rest, and advises a resend', async () => {
+  const { counts, unknown, nextSteps } = await reconcile(tooManyEvents())
+  expect(nextSteps).toEqual({ tooMany: 'Resend those, and verify again' })
   expect(counts).toMatchObject({ missing: MAX_OPEN, unknown: 2 })
   expect(unknown).toMatchObject([{ eventIds: ['e1', 'e0'] }])
+})
+
+it.each<[string, World, number]>([
+  ['wait in the queue', { queued: () => MAX_OPEN + 2 }, 0],
+  [
+    'wait in the queue, apart from one old loss',
+    { queued: () => 2 * MAX_OPEN, cutoff: START - HOUR - MAX_OPEN },
+    1,
+  ],
+])('does not advise resending more events than it can check if they %s', async (_, world, missing) => {
+  const { counts, nextSteps } = await reconcile(tooManyEvents(), world)
+  expect(counts).toMatchObject({ missing, unknown: MAX_OPEN + 2 - missing })
+  expect(nextSteps).toHaveProperty('tooMany')
+  expect(Object.values(nextSteps).join()).not.toMatch(/resend|replay/i)
 })
