@@ -3,9 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { Code, type IFunction, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { buildSync } from 'esbuild'
+import type { ConsumerDefinition } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 
 /** A stack whose outbox has the ID `Outbox`. */
@@ -41,6 +42,18 @@ export function addGuideStack(app: App, props: TransactionalOutboxProps = {}): G
   })
   return { stack, outbox, table }
 }
+
+/** Changes the props that a recipe's own stack code will give to `addConsumer`. The keys are consumers' names. */
+export function overrideConsumers(outbox: TransactionalOutbox, changes: Record<string, object>): void {
+  const addConsumer = outbox.addConsumer.bind(outbox)
+  Object.assign(outbox, {
+    addConsumer: (definition: ConsumerDefinition, props: { handler: IFunction }) =>
+      addConsumer(definition, { ...props, ...changes[definition.name] }),
+  })
+}
+
+/** Lets a consumer give up sooner than its page says, because a day of retries costs hundreds of invocations. */
+export const giveUpAfterMinutes = (minutes: number) => ({ retry: { giveUpAfter: Duration.minutes(minutes) } })
 
 /**
  * A function that runs a page's block. `test/docs/stack-samples.ts` has `sampleWith`, which finds a block, and

@@ -6,7 +6,7 @@ import { beforeAll, expect, it, onTestFinished } from 'vitest'
 import { recipeFunction } from '../../examples/recipes/recipe-function.js'
 import { addSubscriptions } from '../../examples/recipes/subscription/add-subscriptions.js'
 import { setUpBadWeekend } from './bad-weekend.js'
-import { addGuideStack, pageFunction } from './guide-stack.js'
+import { addGuideStack, giveUpAfterMinutes, overrideConsumers, pageFunction } from './guide-stack.js'
 
 const API = `import { Outbox } from 'serverless-outbox'
 import * as writer from '../../examples/recipes/subscription/writer.js'
@@ -18,6 +18,7 @@ const weekend = await setUpBadWeekend((app, providerUrl) => {
   const charger = recipeFunction(stack, 'Charger', 'payment/charger.ts')
   charger.addEnvironment('PAYMENT_URL', providerUrl).addEnvironment('PAYMENT_API_KEY', 'test')
   const renewer = recipeFunction(stack, 'Renewer', 'subscription/renewer.ts')
+  overrideConsumers(outbox, { Payments: giveUpAfterMinutes(240) })
   addSubscriptions(outbox, pageFunction(stack, 'Api', API), renewer, charger)
 })
 const { cloud, provider } = weekend
