@@ -15,7 +15,7 @@ export function addPayments(
     inbox: { table: subscriptions },
     batchSize: 1,
     maxConcurrency: 5,
-    retry: { giveUpAfter: Duration.hours(4) },
+    retry: { giveUpAfter: Duration.days(2) }, // longer than your longest backlog
   })
   outbox.grantWrite(charger)
   subscriptions.grant(charger, 'dynamodb:GetItem', 'dynamodb:UpdateItem', 'dynamodb:ConditionCheckItem')

@@ -1,4 +1,4 @@
-import { createConsumer, Outbox, type Transaction } from 'serverless-outbox'
+import { createConsumer, Outbox, type Transaction, withTurns } from 'serverless-outbox'
 import { payments, renewalSettled } from './definitions.js'
 import { createCharge, findCharge } from './provider.js'
 
@@ -12,12 +12,14 @@ const SEARCH_AFTER_MS = 3_600_000
 export const handler = createConsumer(
   payments,
   {
-    RenewalDue: async ({ eventId, aggregateId, occurredAt, data }) => {
+    RenewalDue: withTurns(async ({ eventId, aggregateId, occurredAt, data }, turn) => {
       const Key = { pk: `SUBSCRIPTION#${aggregateId}`, sk: `PAYMENT#${eventId}` }
       if (await outbox.transact((tx) => tx.get({ TableName, Key }))) return
 
+      await turn() // for the first call; it can take minutes, so check the event's age afterwards
       const isOld = Date.now() - Date.parse(occurredAt) > SEARCH_AFTER_MS
       const earlier = isOld ? await findCharge(eventId) : undefined
+      if (isOld && !earlier) await turn() // the search has used the first turn
       const payment = earlier ?? (await createCharge(eventId, data.customerId, data.cents))
 
       await outbox.transact(
@@ -29,7 +31,7 @@ export const handler = createConsumer(
         },
         { attempts: 5 },
       )
-    },
+    }),
   },
   { onReplay: 'ignore' },
 )
