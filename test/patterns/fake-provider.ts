@@ -27,12 +27,21 @@ interface FailureOptions {
   readonly takesEffect?: boolean
 }
 
+interface Limit {
+  readonly calls: number
+  readonly milliseconds: number
+  /** When each accepted call came. */
+  readonly accepted: number[]
+  refused: number
+}
+
 type Effect = Readonly<Record<string, unknown>>
 
 export class FakeProvider {
   /** The status that a new charge gets. */
   chargeStatus = 'succeeded'
   readonly #now: () => number
+  readonly #limits = new Map<string, Limit>()
   readonly #effects = new Map<string, { kind: string; at: number; effect: Effect }>()
   readonly #keys = new Map<string, { at: number; body: string; effect: Effect }>()
   readonly #failures = new Set<Failure & FailureOptions>()
@@ -64,12 +73,20 @@ export class FakeProvider {
     return failure
   }
 
+  /** Answers 429 to a call of any method if it has accepted `calls` others in the last `milliseconds`. */
+  limit(kind: string, calls: number, milliseconds: number): Limit {
+    const limit = { calls, milliseconds, accepted: [], refused: 0 }
+    this.#limits.set(kind, limit)
+    return limit
+  }
+
   /** Pass this to the local cloud as `outsideApis`. */
   async answer(request: Request): Promise<Response> {
     const { method, url, headers } = request
     const body = await request.text()
     const { pathname, search, searchParams } = new URL(url)
     const [, kind = '', id = ''] = pathname.split('/')
+    if (!this.#admit(kind)) return Response.json({}, { status: 429 })
     const serve = (): Response => {
       if (method === 'POST') return this.#create(kind, headers.get('Idempotency-Key') ?? randomUUID(), body)
       if (method === 'DELETE') return Response.json({ deleted: this.#effects.delete(id) })
@@ -85,6 +102,16 @@ export class FakeProvider {
     if (!failure.takesEffect) return Response.json({}, { status: failure.status ?? 503 })
     serve()
     return Response.error()
+  }
+
+  #admit(kind: string): boolean {
+    const limit = this.#limits.get(kind)
+    if (limit === undefined) return true
+    const now = this.#now()
+    const isFull = limit.accepted.filter((at) => now - at < limit.milliseconds).length >= limit.calls
+    if (isFull) limit.refused++
+    else limit.accepted.push(now)
+    return !isFull
   }
 
   #create(kind: string, key: string, body: string): Response {
