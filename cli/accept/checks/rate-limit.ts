@@ -18,7 +18,12 @@ export const CONSUMER_RATE_LIMIT: Check = {
   id: 'consumer-rate-limit',
   kind: 'requirement',
   assumption: 'Two consumers that share a `RateLimit` together start no more handlers than it allows.',
-  dependents: ['lib/consumer/rate-limit/turns.ts', 'lib/cdk/consumer/rate-limit.ts', 'docs/rate-limits.md'],
+  dependents: [
+    'lib/consumer/rate-limit/turns.ts',
+    'lib/consumer/rate-limit/turns-item.ts',
+    'lib/cdk/consumer/rate-limit.ts',
+    'docs/rate-limits.md',
+  ],
   expected: WITHIN_LIMIT,
   run: async (context) => {
     await delivering(context)

@@ -62,7 +62,7 @@ describe("after the limit's table has been down for over an hour", () => {
   let waiting = ''
   let endFault = (): void => undefined
 
-  it('nothing has been sent or has failed, the log names the error, and only `consumer-stalled` fires', async () => {
+  it('nothing has been sent or has failed, the log names the error, and only `consumer-failing` fires', async () => {
     endFault = cloud.faults.inject({ ...LIMIT_TABLE, kind: 'error', code: 'AccessDeniedException' })
     ;[waiting = ''] = await publish('News', 1)
     await cloud.clock.advance('80m')
@@ -71,7 +71,7 @@ describe("after the limit's table has been down for over an hour", () => {
     expect(await countLeft('News')).toEqual([1, 0])
     expect(cloud.logLines(NEWS).join('\n')).toMatch(/The rate limit's table failed.*AccessDeniedException/)
     expect(cloud.invocations(NEWS).length).toBeLessThan(30)
-    expect(await findFiringAlarms()).toEqual(['consumer-stalled'])
+    expect(await findFiringAlarms()).toEqual(['consumer-failing'])
   }, 240_000)
 
   it('`verify` and the hourly check do not call the waiting event missing', async () => {

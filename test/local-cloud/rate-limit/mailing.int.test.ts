@@ -70,6 +70,23 @@ it("sends every mail once after an hour's outage of the provider, and paces the 
   expectPaced(provider.calls, since, 30_000)
 })
 
+it('stops both consumers while the provider asks for a pause, and counts no failure', async () => {
+  provider.isOverQuota = true
+  const [news = ''] = await publish('News', 1)
+  await cloud.clock.advance('2m')
+  const [urgent = ''] = await publish('Reset', 1)
+  await cloud.clock.advance('8m')
+  expect(provider.calls).toHaveLength(1)
+  expect(cloud.logLines(NEWS).join('\n')).toMatch(
+    new RegExp(`paused its rate limit for 900 seconds.*${news}`),
+  )
+  provider.isOverQuota = false
+  await untilSent(2, 60)
+
+  await expectSentOnce([news, urgent])
+  expect(provider.errors).toEqual([])
+})
+
 it('keeps to a lower rate after a deployment in the middle of a mailing', async () => {
   const slower = assembly({ limit: { events: 1, per: Duration.minutes(1) } })
   const ids = await publish('News', 9)

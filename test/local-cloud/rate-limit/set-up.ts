@@ -104,6 +104,7 @@ function addOwnQueue(
 /** The mail provider, with what it has seen during one test. */
 class Provider {
   isDown = false
+  isOverQuota = false
   /** The time of each call, including those that failed. */
   readonly calls: number[] = []
   readonly sent: string[] = []
@@ -112,6 +113,7 @@ class Provider {
 
   reset(): void {
     this.isDown = false
+    this.isOverQuota = false
     for (const list of [this.calls, this.sent, this.errors]) list.length = 0
   }
 
@@ -121,6 +123,7 @@ class Provider {
     else {
       this.calls.push(now())
       if (this.isDown) return new Response(null, { status: 503 })
+      if (this.isOverQuota) return new Response(null, { status: 429 })
       this.sent.push(body)
     }
     return new Response(null, { status: 204 })

@@ -13,6 +13,7 @@ export {
   PermanentError,
   RetryLaterError,
   withoutOutboxItems,
+  withTurns,
 } from 'serverless-outbox'
 export { defineConsumer, defineEvent, z }
 
