@@ -124,16 +124,25 @@ export function secondsLeftToTry(
 
 /**
  * Returns the age to report for a failure of an event whose retries may have waited behind a backlog. That waiting must
- * raise no alarm. So the age stays at the alarm's threshold until the event's own backoffs would have passed it.
+ * raise no alarm. So the age stays at the alarm's threshold until the event's own tries and backoffs would have passed it.
+ *
+ * @param trySeconds how long this try took. The earlier tries are assumed to have been like it.
  */
-export function ageWithoutBacklog(schedule: RetrySchedule, current: Try, error: unknown): number {
+export function ageWithoutBacklog(
+  schedule: RetrySchedule,
+  current: Try,
+  error: unknown,
+  trySeconds: number,
+): number {
   const { baseSeconds, capSeconds, giveUpSeconds } = schedule
   const threshold = failingAfterSeconds(giveUpSeconds)
   const requested = isRetryLater(error) ? error.seconds : 0
-  let backoffs = 0
+  let ownSeconds = 0
   for (let tries = 1; tries < current.number; tries += 1)
-    backoffs += Math.max(requested, backoff({ tries, base: baseSeconds, cap: capSeconds, random: () => 1 }))
-  return backoffs > threshold
+    ownSeconds +=
+      trySeconds +
+      Math.max(requested, backoff({ tries, base: baseSeconds, cap: capSeconds, random: () => 1 }))
+  return ownSeconds > threshold
     ? current.secondsSinceFirstTry
     : Math.min(current.secondsSinceFirstTry, threshold)
 }

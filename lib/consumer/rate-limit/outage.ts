@@ -2,8 +2,8 @@
 const MIN_SURPLUS = 3
 /** After this many more successes than failures, any outage counts as over. */
 const MAX_SURPLUS = 20
-/** Failures that are further apart than this many milliseconds belong to different outages. */
-const MAX_GAP = 10 * 60_000
+/** Failures that are further apart than these milliseconds belong to different outages. A try can hang for 15 minutes. */
+const MAX_GAP = 20 * 60_000
 
 /**
  * Notices when most tries in this process fail. No event's own age can show that, because its retry waits behind the
@@ -14,14 +14,15 @@ export class Outage {
   #lastFailure = 0
   #surplus = 0
 
-  noteSuccess(): void {
-    this.#surplus = Math.max(0, this.#surplus - 1)
+  /** The event's earlier failures no longer count, so a handler that always needs a few tries is no outage. */
+  noteSuccess(earlierFailures: number): void {
+    this.#surplus = Math.max(0, this.#surplus - 1 - earlierFailures)
   }
 
-  /** Returns the seconds for which most tries have been failing, or 0. */
-  noteFailure(now: number): number {
+  /** Returns the seconds for which most tries have been failing, or 0. @param took the milliseconds of this try */
+  noteFailure(now: number, took: number): number {
     if (now - this.#lastFailure > MAX_GAP) this.#surplus = 0
-    if (this.#surplus === 0) this.#since = now
+    if (this.#surplus === 0) this.#since = now - took
     this.#lastFailure = now
     this.#surplus = Math.min(MAX_SURPLUS, this.#surplus + 1)
     return this.#surplus < MIN_SURPLUS ? 0 : (now - this.#since) / 1000

@@ -167,6 +167,11 @@ describe('pausesRateLimit', () => {
     expect(output()).toContain('paused its rate limit for 40 seconds')
   })
 
+  it('at the first call is no failure, although the handler has already asked for another turn', async () => {
+    const handle = (turn: Turn) => Promise.all([turn().then(() => Promise.reject(quota(40))), turn()])
+    expect(await deliver(asking(handle))).toMatchObject(ONLY_WAITED)
+  })
+
   it('counts no failure if the pause cannot be stored', async () => {
     const refuse = () => {
       table.on(UpdateItemCommand, TURNS).rejects(new Error('Down'))

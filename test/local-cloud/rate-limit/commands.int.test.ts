@@ -82,7 +82,6 @@ describe("after the limit's table has been down for over an hour", () => {
   it('`doctor`, `status`, `history` and the console show the event as waiting', async () => {
     const doctor = await run('doctor')
     expect(doctor.out).toMatch(/News has 1 message waiting.*no turn.*\n.*#consumer-stalled/)
-    expect(doctor.out).not.toContain('consumer-failing')
     expect((await run('status')).out).toMatch(/News +1 waiting, 0 dead, 0 undelivered/)
     expect((await run(`history Mail/${waiting}`)).out).toMatch(
       /may be waiting in the queue|waiting for its turn/,

@@ -14,6 +14,7 @@
 // there is no cutoff. The same goes for a message that got no turn of a rate limit, because no metric has its age.
 
 import { MAX_WAIT_SECONDS } from '../../../../lib/consumer/message/retry-schedule.js'
+import { failingAfterSeconds } from '../../../../lib/limits.js'
 import { CONSUMER_METRIC } from '../../../../lib/telemetry/names.js'
 import type { ReplayRecord } from '../../../replay/replay-plan.js'
 import {
@@ -80,7 +81,7 @@ export async function readQueueCutoff(
 /** No message that is still queued was first received before this time. */
 async function readEarliestTry(context: QueueContext, consumer: Consumer): Promise<number> {
   const { clients, clock } = context
-  const { name, queueUrl, functionName = '', giveUpSeconds, receives, hasHold } = consumer
+  const { name, queueUrl, functionName = '', giveUpSeconds, receives, hasHold, rateLimit } = consumer
   const backlogMs = await readBacklogTime(context, consumer)
   const recently = clock.now() - REPORT_WINDOW_MS
   const from = recently - backlogMs
@@ -102,7 +103,9 @@ async function readEarliestTry(context: QueueContext, consumer: Consumer): Promi
   // The age of a retry leaves out the time for which the event was held before.
   const waits = [backlogMs / 1_000, ...retryAges.map(({ value }) => value)]
   const mayHaveBeenHeld = hasHold && waits.some((seconds) => seconds >= HELD_COPY_SECONDS)
-  if (mayHaveBeenHeld || handled.length === 0) return goBack(giveUpSeconds)
+  // With a rate limit, an older event may report only the alarm's threshold.
+  const mayBeCapped = rateLimit && retryAges.some(({ value }) => value >= failingAfterSeconds(giveUpSeconds))
+  if (mayHaveBeenHeld || mayBeCapped || handled.length === 0) return goBack(giveUpSeconds)
   return findEarliestStart(recently, retryAges, 1_000)
 }
 

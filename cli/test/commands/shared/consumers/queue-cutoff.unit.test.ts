@@ -139,6 +139,13 @@ describe('with a rate limit', () => {
     ApproximateNumberOfMessagesNotVisible: (ago) => (ago === minute ? 0 : 1),
   })
 
+  it("goes back by `giveUpAfter` if an age may have been capped at the alarm's threshold", async () => {
+    const ageAfter = (seconds: number) =>
+      cutoffAge({ consumer, metrics: { ConsumerRetryAge: at(10, seconds) } })
+    expect(await ageAfter(899)).toBeLessThan(60)
+    expect(await ageAfter(900)).toBeGreaterThan(DAY_MINUTES)
+  })
+
   it.each<[string, Series]>([
     ['soon after an event got no turn', { EventsHeld: at(10, 1) }],
     ['while an event without a turn can be hidden for hours', { EventsHeld: at(11 * 60, 1) }],
