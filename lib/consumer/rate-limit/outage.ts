@@ -14,9 +14,8 @@ export class Outage {
   #lastFailure = 0
   #surplus = 0
 
-  /** The event's earlier failures no longer count, so a handler that always needs a few tries is no outage. */
-  noteSuccess(earlierFailures: number): void {
-    this.#surplus = Math.max(0, this.#surplus - 1 - earlierFailures)
+  noteSuccess(): void {
+    this.#surplus = Math.max(0, this.#surplus - 1)
   }
 
   /** Returns the seconds for which most tries have been failing, or 0. @param took the milliseconds of this try */
