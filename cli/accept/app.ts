@@ -1,6 +1,6 @@
 import { join } from 'node:path'
 import { App, CfnResource, CliCredentialsStackSynthesizer, RemovalPolicy, Stack } from 'aws-cdk-lib'
-import { CfnGlobalTable } from 'aws-cdk-lib/aws-dynamodb'
+import { CfnGlobalTable, CfnTable } from 'aws-cdk-lib/aws-dynamodb'
 import { CfnBucket } from 'aws-cdk-lib/aws-s3'
 import type { Check } from './check.js'
 import type { CleanUpAccount } from './checks/extra-stack.js'
@@ -68,6 +68,7 @@ export function synthesise(
     // With point-in-time recovery, deleting a table leaves a backup for 35 days that nobody can delete.
     if (resource instanceof CfnGlobalTable)
       resource.addPropertyDeletionOverride('Replicas.0.PointInTimeRecoverySpecification')
+    if (resource instanceof CfnTable) resource.pointInTimeRecoverySpecification = undefined
     if (resource instanceof CfnBucket) {
       // An archive can only be emptied after its policy and the sweeper are gone.
       resource.applyRemovalPolicy(RemovalPolicy.RETAIN)
