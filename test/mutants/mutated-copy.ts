@@ -20,6 +20,7 @@ export interface Mutant {
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 const SOURCES = [
+  'bench',
   'cli',
   'lib',
   'local',
