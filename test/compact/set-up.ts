@@ -14,12 +14,12 @@ import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, onTestFinished, vi } from 'vitest'
 import { parseKeptKey } from '../../lib/dead-letter/kept-letter.js'
-import { systemClock } from '../../lib/util/clock.js'
 import { chunk } from '../../lib/util/collections.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { runInShop } from '../support/cli/run-cli.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
+import { followCloudClock } from '../support/time/follow-cloud.js'
 
 /** `Mail` and `Audit` are in the outbox's stack `Shop`. `Ledger` is ordered, and `Feed` has a FIFO queue. */
 const CONSUMERS = {
@@ -89,7 +89,7 @@ export async function setUpShop(names: readonly ConsumerName[], release: Release
   const folder = await mkdtemp(join(tmpdir(), 'outbox-compact-'))
   bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
   const cloud = await startEnforcedCloud({ assembly: synthesise(folder, names, release) })
-  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  followCloudClock(cloud)
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
   const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
@@ -98,7 +98,6 @@ export async function setUpShop(names: readonly ConsumerName[], release: Release
   const cloudWatch = new CloudWatchClient(cloud.clientConfig)
   onTestFinished(async () => {
     await cloud.stop()
-    now.mockRestore()
     vi.unstubAllEnvs()
     for (const each of [client, sqs, s3, cloudWatch]) each.destroy()
     await rm(folder, { recursive: true })

@@ -16,7 +16,6 @@ import { signIn } from '../../cli/test/commands/set-up.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { runCli, runInShop } from '../support/cli/run-cli.js'
-import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { mail, orderPlaced } from './guide-shop-events.js'
 import { addProductionOutbox, DEPLOY } from './production-outbox.js'
 import { runSample, sampleWith } from './stack-samples.js'
@@ -59,7 +58,6 @@ function setUpApp(): App {
 }
 
 const cloud = await startEnforcedCloud({ assembly: setUpApp().synth().directory })
-await avoidFullHour(cloud)
 const administrator = new SQS(cloud.clientConfig)
 const sqs = new SQS(await cloud.clientConfigAs('Shop/Person'))
 await cloud.clock.advance('2m')

@@ -1,7 +1,6 @@
 import { Ledger } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
-import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
@@ -19,7 +18,6 @@ it('events with U+FFFE and U+FFFF in their data arrive in a queue', async () => 
 it('the example app delivers an order whose customer ID contains U+FFFF', async () => {
   const cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
   onTestFinished(() => cloud.stop())
-  await avoidFullHour(cloud)
   const { OrdersUrl = '', AuditQueueUrl = '' } = cloud.outputs['Orders'] ?? {}
   const ledger = new Ledger(cloud, AuditQueueUrl)
   const order = { customerId: '\uffff', currency: 'EUR', lines: [{ sku: 's', quantity: 1, priceCents: 1 }] }

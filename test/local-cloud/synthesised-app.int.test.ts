@@ -4,7 +4,6 @@ import { promisify } from 'node:util'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { LocalCloud } from '../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
-import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { WRITTEN_PAGES } from '../support/docs/pages.js'
 import { shellCommands } from '../support/docs/shell.js'
 
@@ -15,7 +14,6 @@ let cloud: LocalCloud
 
 beforeAll(async () => {
   cloud = await startEnforcedCloud({ assembly: ASSEMBLY })
-  await avoidFullHour(cloud)
 })
 
 afterAll(() => cloud?.stop())

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { GetQueueAttributesCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand } from '@aws-sdk/lib-dynamodb'
-import { App, Duration, Stack } from 'aws-cdk-lib'
+import { App, Stack } from 'aws-cdk-lib'
 import { AttributeType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { Code } from 'aws-cdk-lib/aws-lambda'
 import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
@@ -42,8 +42,6 @@ function assemblyOf(FORM: 'older' | 'definition'): string {
     const handler = handlerFunction(stack, CONSUMER, {
       code: Code.fromAsset(folder),
       environment: { CONSUMER, FORM },
-      // The timeout also applies in real time, and a cold start is slow on a busy machine.
-      timeout: Duration.minutes(1),
     })
     table.grant(handler, 'dynamodb:UpdateItem')
     return { handler, inbox: { table, keys: { partitionKey: 'pk' } } }

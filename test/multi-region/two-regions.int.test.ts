@@ -4,9 +4,9 @@ import { join, resolve } from 'node:path'
 import { App, Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
 import { afterAll, beforeEach, expect, it, vi } from 'vitest'
-import { systemClock } from '../../lib/util/clock.js'
 import { editRow, type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
+import { followCloudClock } from '../support/time/follow-cloud.js'
 import { ordersApp } from './orders-app.js'
 import { Replication } from './replication.js'
 import { type RegionSetup, runOutbox, setUpRegion } from './set-up.js'
@@ -28,10 +28,9 @@ const us = await setUpRegion(outdir, 'us-east-1')
 const eu = await setUpRegion(outdir, 'eu-west-1')
 const regions = [us, eu] as const
 const replication = new Replication(us, eu)
-const now = vi.spyOn(systemClock, 'now').mockImplementation(() => us.cloud.clock.now())
+followCloudClock(us.cloud)
 
 afterAll(async () => {
-  now.mockRestore()
   vi.unstubAllEnvs()
   await Promise.all(regions.map(({ stop }) => stop()))
   await rm(folder, { recursive: true })

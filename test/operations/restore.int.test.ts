@@ -9,11 +9,11 @@ import { afterAll, beforeEach, expect, it, vi } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { signIn } from '../../cli/test/commands/set-up.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
-import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { sampleWith } from '../docs/stack-samples.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readSections } from '../support/docs/runbook.js'
+import { followCloudClock } from '../support/time/follow-cloud.js'
 import { restoreTable, setUpApp } from './set-up-restore.js'
 
 vi.setConfig({ testTimeout: 240_000 })
@@ -30,8 +30,7 @@ afterAll(async () => {
 beforeEach(async () => {
   await signIn(cloud, 'Shop/OnCall')
   waitInCloudTime(cloud)
-  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
-  return () => now.mockRestore()
+  followCloudClock(cloud)
 })
 
 async function run(command: string, code = 0): Promise<string> {

@@ -18,11 +18,10 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import * as printedCommand from '../../cli/commands/printed-command.js'
-import { systemClock } from '../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
-import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
+import { followCloudClock } from '../support/time/follow-cloud.js'
 
 const CONSUMER = 'Shop/IdleHandler'
 
@@ -92,8 +91,7 @@ export async function setUpRunbook({
     assembly: outdir,
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
-  await avoidFullHour(cloud)
-  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  followCloudClock(cloud)
   // These tests imitate CloudWatch Logs, so `doctor` must suggest `aws logs tail`, as it does on AWS.
   const localCloud = vi.spyOn(printedCommand, 'targetedLocalCloud').mockReturnValue(undefined)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
@@ -102,7 +100,6 @@ export async function setUpRunbook({
   const alarms = new CloudWatchClient(cloud.clientConfig)
   afterAll(async () => {
     await cloud.stop()
-    now.mockRestore()
     localCloud.mockRestore()
     for (const client of [documents, queues, lambda, alarms]) client.destroy()
     await rm(folder, { recursive: true })

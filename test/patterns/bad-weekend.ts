@@ -31,7 +31,6 @@ import { AwsError, type Duration, LocalCloud, loadIamSimulator } from 'serverles
 import { afterAll, expect, vi } from 'vitest'
 import { SEED } from '../../local/test/support/seed.js'
 import { runCli } from '../support/cli/run-cli.js'
-import { avoidFullHour } from '../support/cloud/full-hour.js'
 import { bundleQuietly } from '../support/output.js'
 import { type Failure, FakeProvider, PROVIDER_URL } from './fake-provider.js'
 import { GUIDE_SERVICE, type Service } from './guide-stack.js'
@@ -63,7 +62,6 @@ export async function setUpBadWeekend(
     seed: SEED,
     outsideApis: (request) => provider.answer(request),
   })
-  await avoidFullHour(cloud)
   cloud.intercept(async ({ operation }, next) => {
     if (operation === 'PutEvents') await next()
     return next()

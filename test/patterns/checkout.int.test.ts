@@ -159,7 +159,6 @@ describe('an order of several items', () => {
 it("a mailing keeps to the provider's rate limit while its calls fail, and a password reset overtakes it", async () => {
   const readers = numbered('reader', 40)
   const outage = provider.fail('mails', { only: 'reader-1', takesEffect: true })
-  const began = cloud.clock.now()
   await weekend.transact((tx) => {
     for (const aggregateId of readers) tx.publish(newsletterDue.create({ aggregateId, data: {} }))
     tx.publish(resetRequested.create({ aggregateId: 'reset', data: {} }))
@@ -170,10 +169,10 @@ it("a mailing keeps to the provider's rate limit while its calls fail, and a pas
   expect(mailed.toSorted()).toEqual([...readers, 'reset'].toSorted())
   expect(mailed.at(-1)).not.toBe('reset')
   const log = ['Shop/Newsletter', 'Shop/PasswordReset'].flatMap((path) => cloud.logLines(path)).join()
-  const calls = [...log.matchAll(/Called the provider at (\d+)/g)].map(([, at]) => Number(at) - began)
+  const calls = [...log.matchAll(/Called the provider at (\d+)/g)].map(([, at]) => Number(at))
   expect(calls.length).toBeGreaterThan(mailed.length)
-  // A busy machine can delay a call towards the next one, so this checks only that none came before its turn.
-  expect(calls.toSorted((a, b) => a - b).filter((at, index) => at < index * 500)).toEqual([])
+  const times = calls.toSorted((a, b) => a - b)
+  expect(times.filter((at, index) => at - (times[index - 1] ?? 0) < 500)).toEqual([])
 })
 
 describe("the checkout's extra alarms", () => {

@@ -1,10 +1,11 @@
 // The payment, subscription and fan-out recipes with the `RateLimit` that their pages advise. The provider refuses every
-// call above that rate. The rate is very low, so that a few events take over an hour, and the machine's speed does not matter.
+// call above that rate. The rate is very low, so that a few events take over an hour.
 
+import { Lambda } from '@aws-sdk/client-lambda'
 import { SQS } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
 import { RateLimit } from 'serverless-outbox/cdk'
-import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { exampleFunction } from '../../examples/orders/example-function.js'
 import { addMailing } from '../../examples/recipes/fan-out/stack.js'
 import { recipeFunction } from '../../examples/recipes/recipe-function.js'
@@ -57,7 +58,11 @@ const weekend = await setUpBadWeekend((app, providerUrl) => {
 })
 const { cloud, provider } = weekend
 const sqs = new SQS(cloud.clientConfig)
-afterAll(() => sqs.destroy())
+const lambda = new Lambda(cloud.clientConfig)
+afterAll(() => {
+  sqs.destroy()
+  lambda.destroy()
+})
 
 const limitProvider = (kind: string) => provider.limit(kind, RATE.events, RATE.per.toMilliseconds())
 const makeIds = (prefix: string, length: number): string[] =>
@@ -75,6 +80,13 @@ async function countMessages(queue: string): Promise<number> {
   return (
     Number(Attributes.ApproximateNumberOfMessages) + Number(Attributes.ApproximateNumberOfMessagesNotVisible)
   )
+}
+
+async function enableMapping(handler: string, Enabled: boolean): Promise<void> {
+  const { EventSourceMappings = [] } = await lambda.listEventSourceMappings({
+    FunctionName: cloud.physicalId(handler),
+  })
+  for (const { UUID } of EventSourceMappings) await lambda.updateEventSourceMapping({ UUID, Enabled })
 }
 
 /** Waits for up to three hours until a consumer's queue is empty, and returns what is left. */
@@ -131,18 +143,12 @@ describe('the payment and subscription recipes', () => {
     const lost = provider.fail('charges', { takesEffect: true })
     await callWriters(await prepareRenewal('late'))
     while (lost.hits === 0 && (await countMessages('Payments/Queue')) > 0) await cloud.clock.advance('10s')
-    // An outage of the limit's table stands in for a long backlog, which would need over a hundred events.
-    const resource = 'Shop/PaymentProvider/Table'
-    const end = cloud.faults.inject({
-      service: 'dynamodb',
-      operation: 'GetItem',
-      resource,
-      kind: 'error',
-      code: 'AccessDeniedException',
-    })
-    onTestFinished(end)
-    await weekend.endAfter('5h', lost)
-    end()
+    // A disabled mapping stands in for a long backlog, which would need over a hundred events.
+    await enableMapping('Shop/Charger', false)
+    await cloud.clock.skip('5h')
+    lost.end()
+    expect(await countMessages('Payments/Queue')).toBe(1)
+    await enableMapping('Shop/Charger', true)
 
     expect({ ...(await drain('Payments')), refused: limit.refused }).toEqual({ ...DRAINED, refused: 0 })
     await expectPaidOnce('late', ['late'])

@@ -285,6 +285,8 @@ function send(outgoing: ServerResponse, response: GatewayResponse, method: strin
   outgoing.writeHead(response.statusCode, {
     'x-amzn-requestid': randomUUID(),
     ...response.headers,
+    // The same as Node's own header, but it follows a test's time.
+    date: new Date().toUTCString(),
     // A HEAD response keeps its own content length, which describes a body that it does not carry.
     ...(method === 'HEAD' ? {} : { 'content-length': String(response.body.length) }),
   })

@@ -8,9 +8,9 @@ import { DynamoDBDocument, paginateQuery } from '@aws-sdk/lib-dynamodb'
 import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { waitInCloudTime } from '../../../cli/test/commands/skip-waits.js'
-import { systemClock } from '../../../lib/util/clock.js'
 import { DAY } from '../../../local/cloud/time/clock.js'
 import { restoreTable } from '../../operations/set-up-restore.js'
+import { followCloudClock } from '../../support/time/follow-cloud.js'
 import { sampleWith } from '../stack-samples.js'
 import type { ConsumerSpec } from './definitions.js'
 import { attempt, commandsIn, follow, type Reading, redriveAll, type } from './follow.js'
@@ -57,7 +57,7 @@ afterAll(() => {
 })
 
 beforeEach(() => {
-  vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  followCloudClock(cloud)
   waitInCloudTime(cloud)
 })
 

@@ -19,7 +19,6 @@ import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
 import { addFunction, signIn } from '../../../cli/test/commands/set-up.js'
 import { waitInCloudTime } from '../../../cli/test/commands/skip-waits.js'
 import { copyBack } from '../../../examples/recipes/copy-back/copy-back.js'
-import { systemClock } from '../../../lib/util/clock.js'
 import { MINUTE } from '../../../local/cloud/time/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runAwsCli } from '../../operations/aws-cli.js'
@@ -29,6 +28,7 @@ import { runCli } from '../../support/cli/run-cli.js'
 import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import { commandsOf } from '../../support/docs/runbook.js'
 import { shellWords } from '../../support/docs/shell.js'
+import { followCloudClock } from '../../support/time/follow-cloud.js'
 import { sectionOf, stepsOf } from './steps.js'
 import { expiry, keyOf, type Request, reminders, setTimer } from './timer-shop.js'
 
@@ -134,8 +134,7 @@ async function setLostTimers(history: string, damagedAt: number): Promise<void> 
 }
 
 it('after a repair, a deleted order still expires, a customer can still pay, and no reminder is sent twice', async () => {
-  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
-  onTestFinished(() => now.mockRestore())
+  followCloudClock(cloud)
   // `resume` waits for a mapping, which changes its state only while the cloud's time passes.
   waitInCloudTime(cloud)
   await cloud.clock.skip('6m')

@@ -4,7 +4,6 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { Ledger, type LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
-import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 
 // This is the example's order service. It places an order with one call, the transaction.
@@ -19,7 +18,6 @@ interface ShopSetup {
 
 async function setUp(): Promise<ShopSetup> {
   const cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
-  await avoidFullHour(cloud)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   onTestFinished(async () => {
     await cloud.stop()

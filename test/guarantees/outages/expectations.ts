@@ -10,7 +10,7 @@ interface SettledOptions {
   readonly allowedRepeats?: ReadonlyMap<string, number>
 }
 
-/** An upper bound for a delivery by the relay, even on a slow machine. Waiting for a sweep takes much longer. */
+/** An upper bound for a delivery by the relay. Waiting for a sweep takes much longer. */
 export const RELAY_DELAY: number = 30 * SECOND
 
 /** A row gets these when a failure counts against its event. */

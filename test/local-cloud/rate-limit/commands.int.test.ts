@@ -13,7 +13,6 @@ import { missingIn } from '../../../cli/test/commands/verify/set-up.js'
 import { runVerifier } from '../../../cli/test/verifier/run.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { type CliResult, runInShop } from '../../support/cli/run-cli.js'
-import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { LIMIT_TABLE, setUp } from './set-up.js'
 
 const NEWS = 'Shop/NewsFunction'
@@ -43,7 +42,6 @@ async function verify(): Promise<{ code: number; missing: Record<string, string[
 }
 
 async function runHourlyCheck(): Promise<unknown> {
-  await avoidFullHour(cloud)
   return runVerifier(cloud)
 }
 

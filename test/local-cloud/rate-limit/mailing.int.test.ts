@@ -19,16 +19,15 @@ async function expectSentOnce(ids: readonly string[]): Promise<void> {
 }
 
 it('sends an urgent mail long before a mailing has ended', async () => {
-  const since = cloud.clock.now()
   const mailing = await publish('News', 10)
   await untilSent(1)
   const [urgent = ''] = await publish('Reset', 1)
   await untilSent(11, 30)
 
   await expectSentOnce([...mailing, urgent])
-  expectPaced(provider.calls, since, 30_000)
-  // One mail was sent before it, and the mailing's two invocations have a turn each. The rest is for a slow machine.
-  expect(provider.sent.indexOf(urgent)).toBeLessThanOrEqual(6)
+  expectPaced(provider.calls, 30_000)
+  // One mail was sent before it, and the mailing's two invocations have a turn each.
+  expect(provider.sent.indexOf(urgent)).toBeLessThanOrEqual(3)
   expect(provider.errors).toEqual([])
 })
 
@@ -58,7 +57,6 @@ it('takes no turn for a duplicate', async () => {
 
 it("sends every mail once after an hour's outage of the provider, and paces the retries", async () => {
   provider.isDown = true
-  const since = cloud.clock.now()
   const ids = await publish('News', 2)
   await cloud.clock.skip('1h')
   expect(provider.calls.length).toBeGreaterThan(4 * ids.length)
@@ -67,7 +65,7 @@ it("sends every mail once after an hour's outage of the provider, and paces the 
   await cloud.clock.skip('20m')
 
   await expectSentOnce(ids)
-  expectPaced(provider.calls, since, 30_000)
+  expectPaced(provider.calls, 30_000)
 })
 
 it('stops both consumers while the provider asks for a pause, and counts no failure', async () => {
@@ -94,16 +92,15 @@ it('keeps to a lower rate after a deployment in the middle of a mailing', async 
   await cloud.deploy(slower)
   // The two turns that were booked before the deployment still have the old interval.
   await untilSent(provider.sent.length + 2)
-  const since = cloud.clock.now()
+  const before = provider.calls.length
   await untilSent(ids.length, 30)
 
   await expectSentOnce(ids)
-  expectPaced(provider.calls, since, 60_000)
+  expectPaced(provider.calls.slice(before), 60_000)
   expect(provider.errors).toEqual([])
 })
 
 it('sends every mail once after a crash during the wait', async () => {
-  const since = cloud.clock.now()
   const ids = await publish('News', 4)
   await untilSent(1)
   await cloud.kill(NEWS)
@@ -112,7 +109,7 @@ it('sends every mail once after a crash during the wait', async () => {
 
   await expectSentOnce(ids)
   expect(cloud.invocations(NEWS).filter(({ errorType }) => errorType !== undefined)).not.toEqual([])
-  expectPaced(provider.calls, since, 60_000)
+  expectPaced(provider.calls, 60_000)
   expect(provider.errors).toEqual([])
 })
 

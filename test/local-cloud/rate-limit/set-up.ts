@@ -22,10 +22,7 @@ import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.j
 import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import { definitionOf, mailEvent } from './definitions.js'
 
-/**
- * The cloud's clock also runs by itself. At a high rate, a busy machine would set the pace, and the cloud would never be
- * idle. At this rate, only the test's moves of the clock matter.
- */
+/** So slow that a test sees each turn between two moves of the clock. */
 export const TWO_A_MINUTE: RateLimitProps = { events: 2, per: Duration.minutes(1) }
 /** Selects the calls to the limit's table, for a fault. */
 export const LIMIT_TABLE = { service: 'dynamodb', resource: 'Shop/Provider/Table' } as const
@@ -130,13 +127,10 @@ class Provider {
   }
 }
 
-/**
- * Expects that the calls since a time came no faster than one in each `interval` of milliseconds. A busy machine can delay
- * a call until the next one is due, but cannot make one early. So this compares each call with its earliest turn.
- */
-export function expectPaced(calls: readonly number[], since: number, interval: number): void {
-  const delays = calls.filter((at) => at >= since).map((at) => at - since)
-  expect(delays.filter((delay, index) => delay < index * interval)).toEqual([])
+/** Expects at least `interval` milliseconds between any two calls. */
+export function expectPaced(calls: readonly number[], interval: number): void {
+  const gaps = calls.slice(1).map((at, index) => at - (calls[index] ?? 0))
+  expect(gaps.filter((gap) => gap < interval)).toEqual([])
 }
 
 /** Starts one cloud for a file, with IAM enforced. */

@@ -9,10 +9,9 @@ const consumers = {
   Own: { hasOwnQueue: true, giveUpAfter: Duration.hours(1) },
   Far: { isInTeam: true },
 } as const
-const { cloud, provider, publish, untilSent } = await setUp({ limit: TWO_A_MINUTE, consumers })
+const { provider, publish, untilSent } = await setUp({ limit: TWO_A_MINUTE, consumers })
 
 it('shares one limit between FIFO, repeatable, non-compact, an own queue and another stack', async () => {
-  const since = cloud.clock.now()
   const ids: string[] = []
   // A transaction for each mail gives the FIFO group its order.
   for (const _ of [1, 2, 3])
@@ -22,7 +21,7 @@ it('shares one limit between FIFO, repeatable, non-compact, an own queue and ano
 
   expect(provider.sent.toSorted()).toEqual(ids.toSorted())
   expect(provider.errors).toEqual([])
-  expectPaced(provider.calls, since, 30_000)
+  expectPaced(provider.calls, 30_000)
   const inFifo = (all: readonly string[]): string[] => all.filter((id) => id.startsWith('Fifo'))
   expect(inFifo(provider.sent)).toEqual(inFifo(ids))
 })

@@ -7,8 +7,8 @@ import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { firingAlarms, IS_LONG, runsOf, setUp, synth, totalOf } from './set-up.js'
 
 const SPAN = 150 * MINUTE
-/** Real time passes on both clocks, and a busy machine starts a function late. A missed sweep would cost a minute. */
-const TOLERANCE = 45 * SECOND
+/** The time runs while a cloud is idle, such as between two steps of its deployment. A missed sweep would cost a minute. */
+const TOLERANCE = 10 * SECOND
 
 async function run(assembly: string, seed: number, move: 'advance' | 'skip') {
   const cloud = await setUp(assembly, seed)

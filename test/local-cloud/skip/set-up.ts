@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
 import { synthTimerApp, type TimerAppOptions } from '../../../bench/skip/timer-app.js'
-import { avoidFullHour } from '../../support/cloud/full-hour.js'
 
 export const IS_LONG: boolean = process.env['OUTBOX_LONG_TESTS'] === '1'
 
@@ -16,7 +15,6 @@ export function synth(options?: TimerAppOptions): Promise<string> {
 export async function setUp(assembly: string, seed = 1): Promise<LocalCloud> {
   const cloud = await LocalCloud.start({ assembly, seed })
   onTestFinished(() => cloud.stop())
-  await avoidFullHour(cloud)
   await cloud.quiet()
   return cloud
 }

@@ -18,12 +18,11 @@ import {
   type TransactionalOutboxProps,
 } from 'serverless-outbox/cdk'
 import { onTestFinished, vi } from 'vitest'
-import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { bundleFunction } from '../../support/cloud/bundle-function.js'
-import { avoidFullHour } from '../../support/cloud/full-hour.js'
 import { thingHappened } from '../../support/events.js'
+import { followCloudClock } from '../../support/time/follow-cloud.js'
 
 const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'transaction' })
 
@@ -103,8 +102,7 @@ export async function setUpShop(options: ShopOptions) {
     assembly: synthesise(folder, options.compact ? undefined : 'essential', options),
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
-  await avoidFullHour(cloud)
-  const now = vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  followCloudClock(cloud)
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
@@ -112,7 +110,6 @@ export async function setUpShop(options: ShopOptions) {
   const queues = new SQSClient(cloud.clientConfig)
   onTestFinished(async () => {
     await cloud.stop()
-    now.mockRestore()
     vi.unstubAllEnvs()
     for (const client of [documents, cloudWatch, queues]) client.destroy()
     await rm(folder, { recursive: true })

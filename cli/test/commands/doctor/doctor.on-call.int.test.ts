@@ -2,13 +2,12 @@
 
 import { CloudWatch } from '@aws-sdk/client-cloudwatch'
 import { afterAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
-import { systemClock } from '../../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { setUpVersions, type Version } from '../../../../test/docs/procedures/set-up.js'
 import { runAwsCli } from '../../../../test/operations/aws-cli.js'
 import { runCli, runInShop } from '../../../../test/support/cli/run-cli.js'
-import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import { shellWords } from '../../../../test/support/docs/shell.js'
+import { followCloudClock } from '../../../../test/support/time/follow-cloud.js'
 import type { Finding } from '../../../commands/doctor/check.js'
 import { Alarms } from '../../../commands/shared/aws/alarms.js'
 import { signIn } from '../set-up.js'
@@ -26,7 +25,6 @@ const version: Version = {
 }
 const synth = await setUpVersions()
 const cloud = await startEnforcedCloud({ assembly: synth(version) })
-await avoidFullHour(cloud)
 
 afterAll(async () => {
   vi.restoreAllMocks()
@@ -35,7 +33,7 @@ afterAll(async () => {
 
 beforeEach(async () => {
   await signIn(cloud, 'Shop/OnCall')
-  vi.spyOn(systemClock, 'now').mockImplementation(() => cloud.clock.now())
+  followCloudClock(cloud)
 })
 
 /** Returns the problems and warnings. */

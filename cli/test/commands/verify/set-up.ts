@@ -16,7 +16,6 @@ import { systemClock } from '../../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { bundleFunction } from '../../../../test/support/cloud/bundle-function.js'
-import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import type { Resent } from '../../../commands/verify/resend.js'
 import type { Verification } from '../../../commands/verify/verification.js'
 import { useShortPolls } from '../erase/short-polls.js'
@@ -71,8 +70,7 @@ function synth(
   for (const one of consumers) {
     const id = one.formerName ?? one.name
     const scope = one.isNested ? new NestedStack(team, `${id}Stack`) : one.isInTeam ? team : undefined
-    // A busy machine can use up the default of 3 seconds. More than 16 would lengthen the visibility timeout.
-    const handler = addFunction(scope ?? shop, `${id}Handler`, code, Duration.seconds(15))
+    const handler = addFunction(scope ?? shop, `${id}Handler`, code)
     handler.addEnvironment('DECLARED', JSON.stringify(one)).addEnvironment('EFFECTS', table.tableName)
     table.grantReadWriteData(handler)
     const inbox = one.effects === 'repeatable' || one.hasOwnInbox ? undefined : { table }
@@ -124,7 +122,6 @@ export async function setUp(props: Props, consumers: readonly Deployed[]) {
   const assembly = (some: readonly Deployed[], changed: TransactionalOutboxProps = {}) =>
     synth(join(folder, String(++versions)), join(folder, 'code'), { ...props, ...changed }, some)
   const cloud = await startEnforcedCloud({ assembly: assembly(consumers) })
-  await avoidFullHour(cloud)
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
   const sqs = new SQSClient(cloud.clientConfig)
   const events = new EventBridgeClient(cloud.clientConfig)

@@ -7,7 +7,6 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
-import { avoidFullHour } from '../../../../test/support/cloud/full-hour.js'
 import { type RunningConsole, startConsole } from '../../../console/start-console.js'
 
 // These tests use the example's console in a browser. Each test continues where the previous one ended.
@@ -22,7 +21,6 @@ const complaints: string[] = []
 
 beforeAll(async () => {
   cloud = await startEnforcedCloud({ assembly: 'cdk.out' })
-  await avoidFullHour(cloud)
   ;[console, browser] = await Promise.all([
     startConsole(cloud, { port: 0, onWarning: (warning) => complaints.push(warning) }),
     startBrowser(),

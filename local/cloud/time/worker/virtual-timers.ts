@@ -3,6 +3,7 @@ import { syncBuiltinESMExports } from 'node:module'
 import timers from 'node:timers'
 import promises from 'node:timers/promises'
 import { promisify } from 'node:util'
+import { getSharedTestTime } from '../test-time.js'
 
 type Callback = (...args: unknown[]) => void
 
@@ -12,6 +13,7 @@ interface WaitOptions {
 }
 
 const REAL = { setTimeout: timers.setTimeout, clearTimeout: timers.clearTimeout }
+const TEST_TIME: Float64Array | undefined = getSharedTestTime()
 
 /**
  * Runs this thread's timers on the local cloud's clock. When the clock moves forward, the timers that are due fire.
@@ -266,6 +268,11 @@ class VirtualTimeout {
   }
 
   #fire(): void {
+    // A test's time may have stood still since the real timer was set.
+    if (TEST_TIME !== undefined && this.#environment.now() < this.#due) {
+      this.arm()
+      return
+    }
     if (this.#repeats) this.refresh()
     else this.close()
     this.#context.runInAsyncScope(this.#callback)

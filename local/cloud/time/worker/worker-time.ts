@@ -1,5 +1,7 @@
+import { Socket } from 'node:net'
 import { setTimeout as realTimeout } from 'node:timers'
 import { setImmediate as turn } from 'node:timers/promises'
+import { getSharedTestTime, isPaused } from '../test-time.js'
 import { ThreadPoolWork } from './thread-pool-work.js'
 import { installVirtualDate } from './virtual-date.js'
 import { VirtualTimers } from './virtual-timers.js'
@@ -30,6 +32,8 @@ export class WorkerTime {
     this.#timers = new VirtualTimers(() => Date.now())
     this.#timers.install()
     this.#threadPool.install()
+    const testTime = getSharedTestTime()
+    if (testTime !== undefined) pauseSocketTimeouts(testTime)
   }
 
   stopAtEveryTimer(): () => void {
@@ -62,5 +66,15 @@ export class WorkerTime {
     const atWork = process.getActiveResourcesInfo().filter((resource) => !WAITING.has(resource))
     const held = Atomics.load(this.#heldCalls, 0)
     return atWork.length <= held && atWork.every((resource) => resource === CONNECTION)
+  }
+}
+
+/** A socket's timeout is one of Node's internal timers. If it ends while the test's time stands still, it starts again. */
+function pauseSocketTimeouts(testTime: Float64Array): void {
+  const { emit } = Socket.prototype
+  Socket.prototype.emit = function (this: Socket, event: string | symbol, ...args: unknown[]): boolean {
+    if (event !== 'timeout' || !isPaused(testTime)) return Reflect.apply(emit, this, [event, ...args])
+    this.setTimeout(this.timeout ?? 0)
+    return false
   }
 }

@@ -1,0 +1,3 @@
+import { useTestTime } from '../time/test-time.js'
+
+useTestTime()
