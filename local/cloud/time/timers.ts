@@ -60,11 +60,16 @@ export class Timers {
     const signal = AbortSignal.any([ended, stopping])
     let due = occurrences.from(from)
     let skippedUntil = Number.NEGATIVE_INFINITY
+    let needed = Number.NEGATIVE_INFINITY
     const skippable: Skippable | undefined = skipRule && {
-      nextStop: (end) => nextNeeded(skipRule, occurrences, due ?? NEVER, end),
+      nextStop: async (end) => {
+        needed = await nextNeeded(skipRule, occurrences, due ?? NEVER, end)
+        return needed
+      },
       onSkip: (time) => {
-        // Times can have fractions, so leave a millisecond for rounding.
-        skippedUntil = time - 1
+        // An idle run is also left out if the skip stops at its very time for another reason. Times can have fractions, so
+        // leave a millisecond for rounding.
+        skippedUntil = Math.min(needed - 1, time + 1)
       },
     }
     while (due !== undefined && due <= until) {
