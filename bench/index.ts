@@ -22,6 +22,7 @@ import type { BenchRun, Figure } from './shared/benchmark.js'
 import { Bundler } from './shared/function-process.js'
 import { skip } from './skip.js'
 import { startUp } from './start-up.js'
+import { streamFunction } from './stream-function.js'
 import { units } from './units.js'
 import { verify } from './verify.js'
 import { write } from './write.js'
@@ -33,6 +34,7 @@ const PARTS: Readonly<Record<string, (run: BenchRun) => Promise<readonly Figure[
   'custom-bus': customBus,
   write,
   idempotency,
+  'stream-function': streamFunction,
   consumer,
   'hot-item': hotItem,
   'cold-start': coldStart,

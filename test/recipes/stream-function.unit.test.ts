@@ -1,0 +1,54 @@
+import { setImmediate as turn } from 'node:timers/promises'
+import type { DynamoDBRecord } from 'aws-lambda'
+import type { Outbox } from 'serverless-outbox'
+import { expect, it, vi } from 'vitest'
+import { eventsOf } from '../../examples/recipes/stream-function/events.js'
+import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
+
+/** An item's second change lists its keys in another order. */
+function change(item: string, number: number): DynamoDBRecord {
+  const keys = Object.entries({ pk: { S: item }, sk: { S: 'ORDER' } })
+  const Keys = Object.fromEntries(number === 2 ? keys.reverse() : keys)
+  return { eventID: `${item}/${number}`, dynamodb: { Keys, NewImage: { orderId: { S: item } } } }
+}
+
+/** An item's first transaction is the slowest, so a later one would overtake it. */
+function setUp(failing?: string) {
+  const state = { running: 0, mostRunning: 0, committed: [] as string[] }
+  async function transact(_work: unknown, { idempotency }: { idempotency: { key: string } }) {
+    const id = idempotency.key.replace('stream:', '')
+    if (id === failing) throw new Error('Throttled')
+    state.mostRunning = Math.max(state.mostRunning, ++state.running)
+    for (let turns = id.endsWith('/1') ? 5 : 1; turns > 0; turns--) await turn()
+    state.running--
+    state.committed.push(id)
+  }
+  const publish = (records: DynamoDBRecord[]) =>
+    publishRecords({ transact } as unknown as Outbox, records, eventsOf)
+  return { state, publish }
+}
+
+it("publishes up to 25 items side by side, and each item's records in order", async () => {
+  const { state, publish } = setUp()
+  const items = Array.from({ length: 40 }, (_, index) => `item${index}`)
+  await publish(items.flatMap((item) => [1, 2, 3].map((number) => change(item, number))))
+  expect(state.mostRunning).toBe(25)
+  for (const item of items)
+    expect(state.committed.filter((id) => id.startsWith(`${item}/`))).toEqual(
+      [1, 2, 3].map((n) => `${item}/${n}`),
+    )
+})
+
+it("stops at an item's failed record, and fails the batch once the other items are done", async () => {
+  const log = vi.spyOn(console, 'error').mockImplementation(() => {})
+  const { state, publish } = setUp('a/1')
+  await expect(publish([change('a', 1), change('a', 2), change('b', 1), change('b', 2)])).rejects.toThrow()
+  expect(state.committed).toEqual(['b/1', 'b/2'])
+  expect(log).toHaveBeenCalledExactlyOnceWith('Could not publish the record a/1', expect.any(Error))
+})
+
+it("refuses an enrichment's output without an eventID, whose records would all share one key", async () => {
+  const { state, publish } = setUp()
+  await expect(publish([{ ...change('a', 1), eventID: undefined }])).rejects.toThrow('eventID')
+  expect(state.committed).toEqual([])
+})
