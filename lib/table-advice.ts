@@ -132,3 +132,24 @@ export function streamReaderRisks(readers: readonly string[], isGlobalTable: boo
     },
   ]
 }
+
+/**
+ * Whether a stream reader's filters can tell our items from its own. A record passes if any filter matches, so each one
+ * must look at the item. This searches the text, because a pattern can contain a value that only the deployment knows.
+ */
+export function filtersByItem(filters: unknown): boolean {
+  const looksAtItem = (filter: unknown): boolean =>
+    /"(Keys|NewImage|OldImage)\\*"/.test(JSON.stringify(filter))
+  return Array.isArray(filters) && filters.length > 0 && filters.every(looksAtItem)
+}
+
+export function sharedStreamAdvice(reader: string, table: string): Pick<TableRisk, 'what' | 'fix'> {
+  return {
+    what:
+      `${reader} reads the stream of ${table}, so it also gets the items of the outbox or an inbox. If it takes them ` +
+      'for yours, it can publish events about them in an endless loop',
+    fix:
+      'give it a filter that matches only your keys, or give the outbox and each inbox a table of their own. If it ' +
+      'already skips those items with `isOutboxKey`, nothing is wrong; see docs/guide/02-write.md#three-rules-for-the-table',
+  }
+}

@@ -27,6 +27,7 @@ import { deadLetterQueue, redriveQueue, relayFailureQueue } from './checks/queue
 import { mappingFilter, mappingSettings, mappingSource, relayMapping } from './checks/relay.js'
 import { deadLetters, foreignRegions, oldPending, strayRows } from './checks/rows.js'
 import { scheduledEvents } from './checks/scheduled-events.js'
+import { sharedStream } from './checks/shared-stream.js'
 import { subscriberStates, undeliveredEvents } from './checks/subscribers.js'
 import { blockedFunctions, heartbeatRule } from './checks/switched-off.js'
 import {
@@ -59,7 +60,7 @@ export async function diagnose(
   const own = await examine(CHECKS, context, options)
   // These checks look beyond the outbox's consumers, so they may already have reported a foreign one.
   const reported = own.filter(({ check }) =>
-    [firingAlarms, subscriberStates, connections].some(({ name }) => name === check),
+    [firingAlarms, subscriberStates, connections, sharedStream].some(({ name }) => name === check),
   )
   const foreign = (await examineForeign(context)).filter(
     ({ what }) => !reported.some((one) => one.what.startsWith(what)),
@@ -114,6 +115,7 @@ export const CHECKS: readonly Check[] = [
   ownerIndex,
   tableSettings,
   streamReaders,
+  sharedStream,
   pausedDelivery,
   relayMapping,
   mappingSource,

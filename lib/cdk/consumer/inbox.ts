@@ -30,6 +30,7 @@ import {
   validateTtl,
 } from '../table/app-table.js'
 import { missingTtlErrors } from '../table/imported-table.js'
+import { noteSharedStream } from '../table/stream-readers.js'
 import { createTable, ownTableProps, validateAttributeNames } from '../table/table.js'
 import { warnOfForeignTable, warnOfTableRisks } from '../table/table-warnings.js'
 
@@ -216,6 +217,7 @@ export function inboxTable(scope: Construct, inbox: InboxSettings, encryptionKey
       : []),
   ]
   if (errors.length > 0) throw invalidConfiguration(scope, errors)
+  noteSharedStream(scope, table)
   if (resource === undefined) {
     warnOfForeignTable(scope, table)
     return table

@@ -3,22 +3,44 @@ import { CfnGlobalTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import type { IConstruct } from 'constructs'
-import { streamReaderRisks } from '../../table-advice.js'
+import { filtersByItem, sharedStreamAdvice, streamReaderRisks } from '../../table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
 import { resourceOf, resourcesIn } from '../synth/resource-type.js'
-import type { Warning } from '../synth/validation.js'
+import { addNotes, type Warning } from '../synth/validation.js'
 import { riskWarning } from './table-warnings.js'
 
 /** Call this at synth, because the app may add stream readers after it creates the outbox. */
 export function streamReaderWarnings(outbox: IConstruct, table: ITable, streamArn: string): Warning[] {
-  const app = outbox.node.root
-  // Compared unresolved, because sources in other stacks or Regions cannot be resolved here.
-  const isStream = (arn: string | undefined): boolean => arn === streamArn || arn === table.tableStreamArn
-  const readers = [
-    ...resourcesIn(app, CfnEventSourceMapping).filter(({ eventSourceArn }) => isStream(eventSourceArn)),
-    ...resourcesIn(app, CfnPipe).filter(({ source }) => isStream(source)),
-  ]
+  const readers = findReaders(outbox, [streamArn, table.tableStreamArn])
   return streamReaderRisks(readers.map(pathOf), isGlobal(table)).map(riskWarning)
+}
+
+/**
+ * At synth, names each reader of the table's stream that gets our items. The note is on the reader, so it appears once
+ * even if the outbox and many inboxes share the table. It is no warning, because the reader's code may skip those items.
+ */
+export function noteSharedStream(scope: IConstruct, table: ITable, streamArn?: string): void {
+  scope.node.addValidation({
+    validate: () => {
+      for (const reader of findReaders(scope, [streamArn, table.tableStreamArn])) {
+        const filters = finalProperty(reader, 'filterCriteria.filters')
+        if (filtersByItem(filters ?? finalProperty(reader, 'sourceParameters.filterCriteria.filters')))
+          continue
+        const { what, fix } = sharedStreamAdvice(`'${pathOf(reader)}'`, `'${table.node.path}'`)
+        addNotes(reader, [{ id: 'sharedStream', text: `${what}. To fix it, ${fix}` }])
+      }
+      return []
+    },
+  })
+}
+
+function findReaders({ node }: IConstruct, streamArns: readonly (string | undefined)[]): IConstruct[] {
+  // Compared unresolved, because sources in other stacks or Regions cannot be resolved here.
+  const isStream = (arn: string | undefined): boolean => arn !== undefined && streamArns.includes(arn)
+  return [
+    ...resourcesIn(node.root, CfnEventSourceMapping).filter(({ eventSourceArn }) => isStream(eventSourceArn)),
+    ...resourcesIn(node.root, CfnPipe).filter(({ source }) => isStream(source)),
+  ]
 }
 
 function pathOf({ node }: IConstruct): string {

@@ -9,11 +9,20 @@ import {
   type TableProps,
   TableV2,
 } from 'aws-cdk-lib/aws-dynamodb'
-import { EventSourceMapping, StartingPosition } from 'aws-cdk-lib/aws-lambda'
+import {
+  CfnEventSourceMapping,
+  Code,
+  EventSourceMapping,
+  Function as LambdaFunction,
+  Runtime,
+  StartingPosition,
+} from 'aws-cdk-lib/aws-lambda'
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
+import { defineConsumer } from 'serverless-outbox'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { thingHappened } from '../../support/events.js'
 
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
 const { STRING } = AttributeType
@@ -95,5 +104,74 @@ describe("pipes on the table's stream", () => {
     )
     pipe(stack, 'Search', outbox.table)
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/Shop\/Search.*streamReaders/)])
+  })
+})
+
+describe('a reader that gets our items', () => {
+  const INSERTS = { eventName: ['INSERT'] }
+  const ORDERS = { dynamodb: { Keys: { pk: { S: [{ prefix: 'ORDER#' }] } } } }
+  const notesOf = (stack: Stack) =>
+    Annotations.fromStack(stack)
+      .findInfo('*', Match.stringLikeRegexp('sharedStream'))
+      .map(({ entry }) => String(entry.data))
+
+  const READERS = {
+    mapping: (stack: Stack, eventSourceArn: string, filters?: { pattern: string }[]) =>
+      new CfnEventSourceMapping(stack, 'Reader', {
+        functionName: 'reader',
+        eventSourceArn,
+        filterCriteria: filters && { filters },
+      }),
+    pipe: (stack: Stack, source: string, filters?: { pattern: string }[]) =>
+      new CfnPipe(stack, 'Reader', {
+        source,
+        target: 'arn:target',
+        roleArn: 'arn:role',
+        sourceParameters: filters && { filterCriteria: { filters } },
+      }),
+  }
+
+  describe.each(['mapping', 'pipe'] as const)("a %s on the outbox's table", (kind) => {
+    it.each([
+      ['is named if it has no filter', undefined, 1],
+      ['is named if it filters only by the kind of change', [INSERTS], 1],
+      ['is named if only one of its filters looks at the item', [ORDERS, INSERTS], 1],
+      ['is not named if it filters by key', [{ ...INSERTS, ...ORDERS }], 0],
+    ])('%s', (_, patterns, count) => {
+      const { stack, outbox } = setUpOutboxStack({}, ENV)
+      const filters = patterns?.map((pattern) => ({ pattern: JSON.stringify(pattern) }))
+      READERS[kind](stack, outbox.table.tableStreamArn ?? '', filters)
+      const note = expect.stringMatching(/^'Shop\/Reader' reads the stream of 'Shop\/Outbox\/Table'/)
+      expect(notesOf(stack)).toEqual(Array(count).fill(note))
+      expect(warningsOf(stack)).toEqual([])
+    })
+  })
+
+  it.each([
+    ['a table of the app', (stack: Stack) => table(stack, ON_DEMAND)],
+    [
+      'an imported table',
+      (stack: Stack) =>
+        Table.fromTableAttributes(stack, 'Orders', {
+          tableName: 'orders',
+          tableStreamArn: 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders/stream/1',
+        }),
+    ],
+  ])('is named once if two inboxes are in %s', (_, createTable) => {
+    const { stack, outbox } = setUpOutboxStack({}, ENV)
+    const shared = createTable(stack)
+    for (const name of ['Totals', 'Stock'])
+      outbox.addConsumer(defineConsumer(name, { events: [thingHappened], effects: 'transaction' }), {
+        handler: new LambdaFunction(stack, name, {
+          runtime: Runtime.NODEJS_24_X,
+          handler: 'index.handler',
+          code: Code.fromInline('exports.handler = () => {}'),
+        }),
+        inbox: { table: shared, ...(shared instanceof Table ? {} : { tableHas: { timeToLive: true } }) },
+      })
+    READERS.mapping(stack, shared.tableStreamArn ?? '')
+    expect(notesOf(stack)).toEqual([
+      expect.stringMatching(/^'Shop\/Reader' reads the stream of 'Shop\/Orders'/),
+    ])
   })
 })

@@ -17,11 +17,13 @@ import { firingAlarms } from './firing-alarms.js'
 import { guarantees } from './guarantees.js'
 import { movingLetters } from './moving-letters.js'
 import { patterns, warnOfEditedPattern, warnOfNarrowPattern } from './patterns.js'
+import { sharedStream } from './shared-stream.js'
 import { notRunning, subscriberStates } from './subscribers.js'
 import { blockedFunctions } from './switched-off.js'
 
 export const FOREIGN_CHECKS: readonly Check<ForeignContext>[] = [
   firingAlarms,
+  sharedStream,
   blockedFunctions,
   checkEach(subscriberStates.name, checkSubscriber),
   checkEach(connections.name, checkConnection),
