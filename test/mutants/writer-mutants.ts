@@ -17,6 +17,13 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/outbox/cached-reads.int.test.ts',
   },
   {
+    without: "replacing the whole item in a put that has an earlier run's guard",
+    file: 'lib/outbox/read-guard.ts',
+    text: 'options.cachedReads.includes(read)',
+    instead: 'false',
+    killedBy: 'test/outbox/cached-reads.int.test.ts',
+  },
+  {
     without: "watching the SDK's own retries of a commit",
     file: 'lib/outbox/commit-attempts.ts',
     text: 'this.#watched(() => next(request))',

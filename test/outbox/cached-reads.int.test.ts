@@ -5,6 +5,7 @@ import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import DataLoader from 'dataloader'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
+import { guardActions } from '../../lib/outbox/read-guard.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { anythingGoes } from '../support/events.js'
@@ -203,15 +204,84 @@ describe('a correct program still commits its rerun, without a warning', () => {
   })
 })
 
-it('a rerun whose other branch replaces an unchanged item without reading it commits, with the warning', async () => {
-  const shop = await setUp()
-  await shop.run(async () => {
-    if ((await shop.get('mode')).n) return shop.put('a', 0)
-    const { n } = await shop.get('a')
-    await shop.race({ mode: 1 })
-    shop.put('a', n + 1)
+describe('a rerun whose other branch puts an item without reading it', () => {
+  const attributes = (count: number, value: unknown) =>
+    Object.fromEntries(Array.from({ length: count }, (_, index) => [`a${index}`, value]))
+
+  /** The first run reads `a`, and the second replaces it with `content`. */
+  const replaceWith = (shop: Shop, content: object, meanwhile?: () => Promise<unknown>, more = {}) =>
+    shop.run(async () => {
+      if ((await shop.get('mode')).n)
+        return shop.unit.current().put({ Item: { ...keyOf('a'), ...content }, ...more })
+      const { n } = await shop.get('a')
+      await meanwhile?.()
+      await shop.race({ mode: 1 })
+      shop.put('a', n + 1)
+    })
+
+  it('commits if the item is unchanged, with the warning', async () => {
+    const shop = await setUp()
+    await replaceWith(shop, { n: 0 })
+    expect([await shop.n('a'), warnings()]).toEqual([0, WARNED])
   })
-  expect([await shop.n('a'), warnings()]).toEqual([0, WARNED])
+
+  it.each([
+    ['a few', { isErased: true }],
+    ['over 100', attributes(150, 1)],
+  ])(
+    'replaces the whole item with %s attributes, although another writer has added one',
+    async (_, content) => {
+      const shop = await setUp()
+      await replaceWith(shop, content, () => shop.add(keyOf('a'), 'visits'))
+      expect(await shop.stored(keyOf('a'))).toEqual({
+        ...keyOf('a'),
+        ...content,
+        obRevision: expect.any(String),
+      })
+      expect(warnings()).toEqual(WARNED)
+    },
+  )
+
+  it.each([
+    ['changed a value, and the put has over 100 attributes', 'n', attributes(150, 1)],
+    ['added an attribute that the put sets too', 'claims', { claims: 1 }],
+  ])('gets a conflict if another writer has %s', async (_, name, content) => {
+    const shop = await setUp()
+    await expect(replaceWith(shop, content, () => shop.add(keyOf('a'), name))).rejects.toMatchObject(
+      STALE_CACHE,
+    )
+  })
+
+  it('gets CONDITION_FAILED if only its own condition fails', async () => {
+    const shop = await setUp()
+    const replacing = replaceWith(shop, {}, undefined, { ConditionExpression: 'attribute_not_exists(pk)' })
+    await expect(replacing).rejects.toMatchObject({ code: 'CONDITION_FAILED', details: { item: { n: 10 } } })
+  })
+
+  it('is refused by a message that names the cache if the earlier read has too many attributes', () => {
+    const stored = attributes(101, { N: '1' }) as Record<string, { N: string }>
+    const reads = [{ TableName: 'shop', Key: keyOf('a'), stored, copy: () => undefined }]
+    const options = { revision: 'r', marshallOptions: undefined, cachedReads: reads }
+    expect(() => guardActions(reads, [{ Put: { TableName: 'shop', Item: keyOf('a') } }], options)).toThrow(
+      /has 101 attributes.*DataLoader/,
+    )
+  })
+
+  it("is refused by a message that names the cache if the earlier read's values exceed the transaction's size", async () => {
+    const shop = await setUp()
+    const text = 'x'.repeat(390_000)
+    await shop.seed({ ...keyOf('a'), text })
+    const replacing = shop.run(async () => {
+      if (shop.runs === 1) await Promise.all([shop.get('a'), shop.get('mode')])
+      else for (const id of 'bcdefghijk') shop.unit.current().put({ Item: { ...keyOf(id), text } })
+      await shop.race({ mode: 1 })
+      shop.put('a', 0)
+    })
+    await expect(replacing).rejects.toMatchObject({
+      code: 'TRANSACTION_TOO_LARGE',
+      message: expect.stringContaining('DataLoader'),
+    })
+  })
 })
 
 it('20 buyers with a DataLoader for each request sell no more than the stock of 10 loses', async () => {
