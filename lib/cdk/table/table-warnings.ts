@@ -46,7 +46,10 @@ export function warnOfForeignTable(scope: IConstruct, table: ITable): void {
   const differences = [
     { place: 'account', here: stack.account, there: account },
     { place: 'Region', here: stack.region, there: region },
-  ].filter(({ here, there }) => Token.compareStrings(here, there) === TokenComparison.DIFFERENT)
+  ].filter(
+    ({ here, there }) =>
+      Token.compareStrings(here, there) === TokenComparison.DIFFERENT && !matchesWildcards(here, there),
+  )
   if (differences.length === 0) return
   const describe = (side: 'here' | 'there'): string =>
     differences.map((difference) => `${difference.place} ${difference[side]}`).join(' and ')
@@ -55,6 +58,12 @@ export function warnOfForeignTable(scope: IConstruct, table: ITable): void {
     "The functions get only the table's name, so they look for it in their own account and Region. " +
     "To fix it, use a table in this stack's account and Region, or move the stack to the table's."
   addWarnings(scope, [{ id: 'tableEnvironment', text }])
+}
+
+/** An imported ARN goes into IAM policies, where `*` stands for any characters, and `?` for one. */
+function matchesWildcards(value: string, pattern: string): boolean {
+  const source = pattern.replace(/[^\w-]/g, (character) => (character === '*' ? '.*' : '.'))
+  return new RegExp(`^${source}$`).test(value)
 }
 
 export function riskWarning({ id, what, fix }: TableRisk): Warning {

@@ -212,6 +212,8 @@ describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", 
   it.each<[string, (stack: Stack) => string, RegExp]>([
     ['account', () => 'eu-west-1:444455556666', /`stock` is in account 444455556666.*111122223333/],
     ['Region', () => 'us-east-1:111122223333', /`stock` is in Region us-east-1.*eu-west-1/],
+    ['account, in any Region', () => '*:444455556666', /`stock` is in account 444455556666, but/],
+    ['group of Regions', () => 'us-*:111122223333', /`stock` is in Region us-\*.*eu-west-1/],
     [
       'account, in a Region that only the deployment knows',
       (stack) => `${new CfnParameter(stack, 'Region').valueAsString}:444455556666`,
@@ -224,6 +226,13 @@ describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", 
   it("gives no warning in the stack's own account and Region", () => {
     expect(warningsFor(() => 'eu-west-1:111122223333')).toEqual([])
   })
+
+  it.each(['*:111122223333', 'eu-west-1:*', 'eu-*-?:111122223333'])(
+    'gives no warning for the wildcards of `%s`, which match the stack',
+    (place) => {
+      expect(warningsFor(() => place)).toEqual([])
+    },
+  )
 
   it('gives no warning if either side is a token', () => {
     expect(warningsFor(() => 'us-east-1:444455556666', {})).toEqual([])
