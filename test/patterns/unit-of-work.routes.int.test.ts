@@ -1,14 +1,14 @@
-// The routes, the middleware and the cache of docs/unit-of-work.md, in the real libraries and on a real engine.
+// The routes and the cache of docs/unit-of-work.md, in the real libraries and on a real engine.
 
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import { GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { initTRPC, TRPCError } from '@trpc/server'
+import { type AnyRouter, initTRPC, TRPCError } from '@trpc/server'
 import { fetchRequestHandler } from '@trpc/server/adapters/fetch'
 import DataLoader from 'dataloader'
 import { transformSync } from 'esbuild'
 import express, { type Express } from 'express'
-import { Hono } from 'hono'
+import { Hono, type HonoRequest } from 'hono'
 import { HTTPException } from 'hono/http-exception'
 import { Outbox, OutboxUnitOfWork } from 'serverless-outbox'
 import { describe, expect, it, onTestFinished } from 'vitest'
@@ -64,48 +64,60 @@ interface Shop {
   readonly reserve: (id: string) => Promise<string>
 }
 
+/** Sends one request. By default, it has a new key, and comes from the same user. */
+type Send = (request?: { readonly key?: string; readonly user?: string }) => Promise<Response>
+
 interface Framework {
   /** Creates the error that this framework answers with `REFUSED`. */
   readonly refusal: () => Error
-  /** Returns the function that sends one request. */
-  readonly start: (shop: Shop) => Promise<() => Promise<Response>>
+  readonly start: (shop: Shop) => Promise<Send>
+}
+
+/** Runs the block of a framework, whose route calls the page's `postReservation`. */
+async function runRoute<Result>(text: string, shop: Shop, given: object, result: string): Promise<Result> {
+  const app = { createShop: () => shop, outbox: undefined }
+  const postReservation = await runBlock('function postReservation', app, 'postReservation')
+  return runBlock(text, { ...given, shop, postReservation }, result)
+}
+
+function requestOf({ key = crypto.randomUUID(), user = 'ada' }: Parameters<Send>[0] = {}): RequestInit {
+  return { method: 'POST', headers: { 'Idempotency-Key': key, user } }
 }
 
 const hono: Framework = {
   refusal: () => new HTTPException(REFUSED),
   async start(shop) {
-    const app = await runBlock<Hono>('new Hono()', { Hono, shop }, 'app')
-    return async () => app.request('/reservations/mug', { method: 'POST' })
+    const userIdOf = (request: HonoRequest) => request.header('user')
+    const app = await runRoute<Hono>('new Hono()', shop, { Hono, userIdOf }, 'app')
+    return async (request) => app.request('/reservations/mug', requestOf(request))
   },
 }
 
 const expressServer: Framework = {
   refusal: () => Object.assign(new Error('Refused'), { status: REFUSED }),
   async start(shop) {
-    const app = await runBlock<Express>('express()', { express, shop }, 'app')
+    const userIdOf = (request: express.Request) => request.get('user')
+    const app = await runRoute<Express>('express()', shop, { express, userIdOf }, 'app')
     const server = app.listen(0, '127.0.0.1')
     onTestFinished(() => server.close().closeAllConnections())
     await once(server, 'listening')
     const { port } = server.address() as AddressInfo
-    return () => fetch(`http://127.0.0.1:${port}/reservations/mug`, { method: 'POST' })
+    return (request) => fetch(`http://127.0.0.1:${port}/reservations/mug`, requestOf(request))
   },
 }
 
-const t = initTRPC.create()
-
-function serveMutation(procedure: typeof t.procedure, shop: Shop): () => Promise<Response> {
-  const router = t.router({
-    reserve: procedure.input(z.string()).mutation(({ input }) => shop.reserve(input)),
-  })
-  const request = { method: 'POST', body: '"mug"', headers: { 'content-type': 'application/json' } }
-  return () =>
-    fetchRequestHandler({ endpoint: '', router, req: new Request('http://127.0.0.1/reserve', request) })
+function serveRouter(router: AnyRouter): Send {
+  return ({ key = crypto.randomUUID(), user = 'ada' } = {}) => {
+    const body = JSON.stringify({ requestKey: key, productId: 'mug' })
+    const headers = { 'content-type': 'application/json' }
+    const req = new Request('http://127.0.0.1/reserve', { method: 'POST', body, headers })
+    return fetchRequestHandler({ endpoint: '', router, req, createContext: () => ({ userId: user }) })
+  }
 }
 
 const trpc: Framework = {
   refusal: () => new TRPCError({ code: 'PAYMENT_REQUIRED' }),
-  start: async (shop) =>
-    serveMutation(await runBlock('initTRPC', { initTRPC, shop }, 'writingProcedure'), shop),
+  start: async (shop) => serveRouter(await runRoute('initTRPC', shop, { initTRPC, z }, 'router')),
 }
 
 /**
@@ -126,10 +138,29 @@ async function setUpServer({ start }: Pick<Framework, 'start'>, finish: (unit: O
 }
 
 describe.each([
-  ['tRPC middleware', trpc],
+  ['tRPC mutation', trpc],
   ['Hono route', hono],
   ['Express route', expressServer],
 ])("the page's %s", (_, framework) => {
+  it('reserves once for a repeated request, and gives the repeat the same response', async () => {
+    const { send, stored } = await setUpServer(framework, () => undefined)
+    const [first, repeat] = [await send({ key: 'k' }), await send({ key: 'k' })]
+    expect([repeat.status, await repeat.text()]).toEqual([200, await first.text()])
+    expect(await stored()).toMatchObject({ reserved: 1 })
+  })
+
+  it('reserves for each of two users who send the same key', async () => {
+    const { send, stored } = await setUpServer(framework, () => undefined)
+    for (const user of ['ada', 'bob']) await send({ key: 'k', user })
+    expect(await stored()).toMatchObject({ reserved: 2 })
+  })
+
+  it('refuses a request without a key', async () => {
+    const { send, countItems } = await setUpServer(framework, () => undefined)
+    expect((await send({ key: '' })).status).toBe(400)
+    expect(await countItems()).toBe(0)
+  })
+
   it('writes nothing if the use case refuses after its write', async () => {
     const { send, countItems } = await setUpServer(framework, () => Promise.reject(framework.refusal()))
     expect((await send()).status).toBe(REFUSED)
@@ -148,22 +179,22 @@ describe.each([
     expect(await countItems()).toBe(0)
   })
 
-  it('counts each of ten requests that have all read the same item, and stores ten events', async () => {
+  it('counts each of ten requests that have all read the same item, and stores their events and keys', async () => {
     const { send, stored, countItems } = await setUpServer(framework, barrier(10))
-    const responses = await Promise.all(Array.from({ length: 10 }, send))
+    const responses = await Promise.all(Array.from({ length: 10 }, () => send()))
     expect(responses.map(({ status }) => status)).toEqual(Array(10).fill(200))
     expect(await responses[0]?.text()).toContain('"reserved"')
     expect(await stored()).toMatchObject({ reserved: 10 })
-    expect(await countItems()).toBe(11)
+    expect(await countItems()).toBe(21)
   })
 })
 
 describe('a middleware that only calls `unit.run(() => next())`', () => {
-  const startTrpc: Framework['start'] = async (shop) =>
-    serveMutation(
-      t.procedure.use(({ next }) => shop.unit.run(() => next())),
-      shop,
-    )
+  const startTrpc: Framework['start'] = async (shop) => {
+    const t = initTRPC.create()
+    const procedure = t.procedure.use(({ next }) => shop.unit.run(() => next()))
+    return serveRouter(t.router({ reserve: procedure.mutation(() => shop.reserve('mug')) }))
+  }
   const startHono: Framework['start'] = async (shop) => {
     const app = new Hono()
       .use((_, next) => shop.unit.run(() => next()))

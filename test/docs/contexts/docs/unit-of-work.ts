@@ -10,5 +10,6 @@ export declare const outbox: Outbox & TransactionalOutbox
 export declare const apiFunction: LambdaFunction
 export declare const giftsFunction: LambdaFunction
 export type ReservationRequest = Record<'userId' | 'requestKey' | 'productId', string>
+export declare function userIdOf(request: object): string
 export declare function placeOrder(products: DataLoader<string, { left: number } | undefined>): Promise<void>
 export declare const limiter: { readonly add: (task: () => unknown) => Promise<void> }
