@@ -89,15 +89,53 @@ describe('a server with mistakes', () => {
     'node server.cjs',
     'node bundle.cjs',
     'npm run dev',
+    'node --no-warnings server.js',
+    'NODE_NO_WARNINGS=1 node server.js',
+    `node --no-warnings --import 'data:text/javascript,process.on("warning",()=>{})' server.js`,
+    `node --import 'data:text/javascript,process.removeAllListeners("warning")' server.js`,
     `${join('node_modules', '.bin', 'tsx')} watch server.ts`,
   ])('gets each warning once under `%s`', async (line) => {
     expect(await warningsOf(line)).toEqual(SERVER_WARNINGS)
   })
 
-  it('can disable one code', async () => {
-    expect(await warningsOf('node --disable-warning=HINT_READ_AFTER_WRITE server.js')).toEqual(
-      SERVER_WARNINGS.filter((code) => code.startsWith('OUTBOX_')),
-    )
+  it.each([
+    'node --disable-warning=HINT_READ_AFTER_WRITE server.js',
+    'node --no-warnings --disable-warning HINT_READ_AFTER_WRITE server.js',
+    'NODE_OPTIONS="$NODE_OPTIONS --no-warnings --disable-warning=HINT_READ_AFTER_WRITE" node server.js',
+  ])('can disable one code with `%s`', async (line) => {
+    expect(await warningsOf(line)).toEqual(SERVER_WARNINGS.filter((code) => code.startsWith('OUTBOX_')))
+  })
+})
+
+describe('a response over HTTP/2', () => {
+  const EARLY = ['OUTBOX_EARLY_RESPONSE']
+
+  it.each([
+    ['inside its transaction', `outbox.transact((tx) => { write(tx); res.end('saved') })`, EARLY],
+    [
+      'with a 204 inside its transaction',
+      'outbox.transact((tx) => { write(tx); res.writeHead(204).end() })',
+      EARLY,
+    ],
+    ['after its transaction', 'outbox.transact(write).then(() => res.end())', []],
+    [
+      'before its transaction, and again inside',
+      'res.end(); outbox.transact((tx) => { write(tx); res.end() })',
+      [],
+    ],
+  ])('that ends %s gets the right warnings', async (_, route, expected) => {
+    const code = `
+      import { connect, createServer } from 'node:http2'
+      import { Outbox } from 'serverless-outbox'
+      const outbox = Outbox.fromEnvironment()
+      const write = (tx) => tx.put({ Item: { pk: crypto.randomUUID(), sk: '-' } })
+      const server = createServer((_, res) => { ${route} }).listen(0, '127.0.0.1', () => {
+        const client = connect('http://127.0.0.1:' + server.address().port)
+        client.request({ ':method': 'POST' }).end().resume().on('close', () => { client.close(); server.close() })
+      })`
+    const project = setUpProject({ 'server.mjs': bundle(code, 'esm', 'external') })
+    const { stderr } = await promisify(execFile)(process.execPath, [project.path('server.mjs')], { env })
+    expect(printedWarnings(stderr)).toEqual(expected)
   })
 })
 

@@ -2,6 +2,7 @@
 
 import { subscribe } from 'node:diagnostics_channel'
 import { ClientRequest, ServerResponse } from 'node:http'
+import { Http2ServerResponse } from 'node:http2'
 import { Socket } from 'node:net'
 
 export interface HttpCall {
@@ -31,6 +32,8 @@ interface EndMessage {
   readonly request: object
   readonly response?: { readonly statusCode: number }
 }
+
+type AnyResponse = ServerResponse | Http2ServerResponse
 
 const END_CHANNELS: readonly string[] = [
   'undici:request:headers',
@@ -63,18 +66,21 @@ export function watchHttpCalls(onCall: (call: HttpCall) => OnEnd | undefined): v
 
 /** `onResponse` runs in the context of the code that responds. Node's channel reports a response only once it has left. */
 export function watchResponses(onResponse: (name: string) => void): void {
-  ServerResponse.prototype.end = new Proxy(ServerResponse.prototype.end, {
-    apply(end, response: ServerResponse, args: unknown[]) {
-      // A request that is injected inside the process has no real socket, and its response reaches no client.
-      if (!response.writableEnded && response.req?.socket instanceof Socket)
-        onResponse(nameResponse(response))
-      return Reflect.apply(end, response, args)
-    },
-  })
+  // `writableEnded` cannot tell a second `end` from the first, because over HTTP/2, a 204's headers already set it.
+  const ended = new WeakSet<AnyResponse>()
+  for (const prototype of [ServerResponse.prototype, Http2ServerResponse.prototype])
+    prototype.end = new Proxy(prototype.end, {
+      apply(end, response: AnyResponse, args: unknown[]) {
+        // A request that is injected inside the process has no real socket, and its response reaches no client.
+        if (!ended.has(response) && response.req?.socket instanceof Socket) onResponse(nameResponse(response))
+        ended.add(response)
+        return Reflect.apply(end, response, args)
+      },
+    })
 }
 
 /** A request's path can hold a secret, so the name has only the pattern that Express keeps of its route. */
-function nameResponse({ req }: ServerResponse): string {
+function nameResponse({ req }: AnyResponse): string {
   const { method, route } = req as { readonly method?: string; readonly route?: { readonly path?: unknown } }
   return `its response to ${typeof route?.path === 'string' ? `${method} ${route.path}` : `a ${method}`}`
 }

@@ -81,11 +81,9 @@ export function warnOfMistakes(
   host: 'function' | 'server',
   warn: (text: string, code: string) => void,
 ): void {
-  const disabled: readonly string[] =
-    process.env['NODE_OPTIONS']?.match(/(?<=--disable-warning[= ]"?)\w+/g) ?? []
+  const nodeOptions = process.env['NODE_OPTIONS'] ?? ''
   const report: Report = (code, call) => {
-    if (!disabled.includes(code) && !disabled.includes('OutboxWarning'))
-      warn(`sent ${call} ${ADVICE[code]}`, code)
+    if (!isDisabled(code, nodeOptions)) warn(`sent ${call} ${ADVICE[code]}`, code)
   }
   const responded = new WeakMap<TransactionRun, string>()
   const currentTransaction = followRuns('transaction', (run: TransactionRun) => {
@@ -115,6 +113,12 @@ export function warnOfMistakes(
     if (handler?.state === 'running' && call.method === 'GET') return noteLookUp(handler, call.host)
     return handler && effect && noteEffect(handler, effect, report)
   })
+}
+
+/** Whether these options of Node have a `--disable-warning` for the code, or for its type. */
+export function isDisabled(code: string, nodeOptions: string): boolean {
+  const disabled: readonly string[] = nodeOptions.match(/(?<=--disable-warning[= ]"?)\w+/g) ?? []
+  return disabled.includes(code) || disabled.includes('OutboxWarning')
 }
 
 function noteEffect(handler: HandlerRun, effect: Effect, report: Report): OnEnd {
