@@ -29,7 +29,29 @@ const CASES: [title: string, body: string, codes: string[]][] = [
   ],
   ['gets what it has deleted', `tx.delete({ TableName, Key }); ${GET}`, [HINT]],
   ['gets what an inner run has written', `await unit.run(() => ${UPDATE}); ${GET}`, [HINT]],
-  ['has its item in a batch', `${PUT}; ${batchGet(`[{ pk: 'b', sk: '1' }, Key]`)}`, [HINT]],
+  [
+    'has its item in a batch',
+    `${PUT}; ${batchGet(`[{ pk: 'b', sk: '1' }, Key]`)}`,
+    [HINT, 'OUTBOX_UNGUARDED_READ'],
+  ],
+  ['has its updated item in a batch', `${UPDATE}; ${batchGet('[Key]')}`, [HINT]],
+  [
+    'puts an item of a batch',
+    `${batchGet(`[{ pk: 'b', sk: '1' }, Key]`)}; ${PUT}`,
+    ['OUTBOX_UNGUARDED_READ'],
+  ],
+  [
+    "puts an item of a batch's second table",
+    `await db.batchGet({ RequestItems: { [process.env.OUTBOX_TABLE_NAME]: { Keys: [Key] }, [TableName]: { Keys: [Key] } } }); ${PUT}`,
+    ['OUTBOX_UNGUARDED_READ'],
+  ],
+  ['puts another item than its batch has', `${batchGet('[Key]')}; ${PUT_LINE}`, []],
+  ['puts an item of a batch into another table', `${batchGet('[Key]')}; tx.put({ Item: Key })`, []],
+  [
+    'puts an item of a batch with a condition',
+    `${batchGet('[Key]')}; tx.put({ TableName, Item: Key, ConditionExpression: 'attribute_not_exists(pk)' })`,
+    [],
+  ],
   ["queries its item's partition", `${PUT}; ${PARTITION}`, [HINT]],
   [
     "queries its item's prefix",

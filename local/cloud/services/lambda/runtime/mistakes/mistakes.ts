@@ -1,20 +1,10 @@
 // Warns of code around `tx` that can repeat or lose an effect. The outbox says when a transaction or a handler runs, and
 // Node reports each HTTP call. A call belongs to the run in whose asynchronous context it starts.
 
-import {
-  awsOperationOf,
-  type Effect,
-  findEffect,
-  hasKey,
-  isFailure,
-  isSameTable,
-  nameTableCall,
-  parseTableInput,
-  type TableInput,
-} from './effects.js'
+import { type Effect, findEffect, hasKey, isFailure, isSameTable, nameTableCall } from './effects.js'
 import { type OnEnd, watchHttpCalls, watchResponses } from './http-calls.js'
 import { followRuns, type Run } from './outbox-runs.js'
-import { findReadBack } from './read-backs.js'
+import { findItemReads, findReadBack, type ItemRead } from './read-backs.js'
 
 /**
  * Users pass these to `--disable-warning`, so they must not change. The reference shows each one's comment. Users' tests
@@ -67,7 +57,7 @@ interface StartedEffect extends Effect {
 }
 
 type HandlerRun = Run<'handler', StartedEffect>
-type TransactionRun = Run<'transaction', TableInput>
+type TransactionRun = Run<'transaction', ItemRead>
 type Report = (code: MistakeCode, call: string) => void
 
 /**
@@ -106,7 +96,7 @@ export function warnOfMistakes(
     const effect = findEffect(call)
     if (transaction?.state === 'running') {
       if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
-      if (awsOperationOf(call) === 'GetItem') transaction.calls.push(parseTableInput(call))
+      transaction.calls.push(...findItemReads(call))
       const readBack = findReadBack(call, transaction.message.userWrites?.() ?? [])
       if (readBack !== undefined) report('HINT_READ_AFTER_WRITE', readBack)
     }
@@ -167,7 +157,7 @@ function checkReads({ message, calls: reads }: TransactionRun, report: Report): 
     const isPut = actions.some(
       ({ TableName, Item }) => isSameTable(TableName, read.TableName) && Item && hasKey(Item, read.Key),
     )
-    if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall('GetItem', read.TableName))
+    if (isPut) report('OUTBOX_UNGUARDED_READ', nameTableCall(read.operation, read.TableName))
   }
 }
 

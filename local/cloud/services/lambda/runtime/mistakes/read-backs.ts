@@ -1,4 +1,4 @@
-// Finds a read that asks for an item which the open transaction has written. If in doubt, it finds none.
+// Finds the items that a call reads, and whether the open transaction has written one of them. If in doubt, it finds none.
 
 import {
   awsOperationOf,
@@ -22,7 +22,13 @@ interface ReadInput extends TableInput {
   readonly ExpressionAttributeValues?: Values
 }
 
-const READS: readonly string[] = ['GetItem', 'BatchGetItem', 'Query']
+/** The read of one item by its key. */
+export interface ItemRead extends TableInput {
+  readonly operation: string
+}
+
+const KEY_READS: readonly string[] = ['GetItem', 'BatchGetItem']
+const READS: readonly string[] = [...KEY_READS, 'Query']
 /** With any of these members, a read may leave out the item, or what the write changes. */
 const NARROWING: readonly string[] = [
   'IndexName',
@@ -35,23 +41,37 @@ const NARROWING: readonly string[] = [
 /** A term of a key condition, without spaces and brackets. A range does not match. */
 const TERM = /^(?:(#?\w+)=|begins_with(#?\w+),)(:\w+)$/
 
+export function findItemReads(call: HttpCall): ItemRead[] {
+  const operation = awsOperationOf(call)
+  if (!KEY_READS.includes(operation)) return []
+  return readsByTable(call).flatMap(([TableName, read]) =>
+    keysOf(read).map((Key) => ({ operation, TableName, Key })),
+  )
+}
+
 /** Returns the call's name, if it reads an item of these writes. */
 export function findReadBack(call: HttpCall, writes: readonly UserAction[]): string | undefined {
   const operation = awsOperationOf(call)
   if (writes.length === 0 || !READS.includes(operation)) return undefined
-  const input: ReadInput = parseTableInput(call)
-  const reads = Object.entries(input.RequestItems ?? { [input.TableName ?? '']: input }).filter(
-    ([, read]) => !NARROWING.some((name) => name in read),
-  )
+  const reads = readsByTable(call).filter(([, read]) => !NARROWING.some((name) => name in read))
   const written = writes.find(({ TableName, Item, Key }) =>
     reads.some(([table, read]) => isSameTable(table, TableName) && covers(read, Item ?? Key ?? {})),
   )
   return written && nameTableCall(operation, written.TableName)
 }
 
+function readsByTable(call: HttpCall): [table: string, read: ReadInput][] {
+  const input: ReadInput = parseTableInput(call)
+  return Object.entries(input.RequestItems ?? { [input.TableName ?? '']: input })
+}
+
+function keysOf({ Keys, Key }: ReadInput): readonly Values[] {
+  return Keys ?? (Key ? [Key] : [])
+}
+
 function covers(read: ReadInput, item: Attributes): boolean {
   const terms = read.KeyConditionExpression?.split(/(?<![#:])\bAND\b/i)
-  if (terms === undefined) return (read.Keys ?? [read.Key]).some((Key) => Key && hasKey(item, Key))
+  if (terms === undefined) return keysOf(read).some((Key) => hasKey(item, Key))
   return terms.every((term) => {
     const [, equal, prefixed, placeholder = ''] = TERM.exec(term.replace(/[\s()]/g, '')) ?? []
     const name = equal ?? prefixed ?? ''
