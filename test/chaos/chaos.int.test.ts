@@ -1,12 +1,10 @@
 import { jsonResponse, type LocalCloud } from 'serverless-outbox/local'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { HOUR } from '../../local/cloud/time/clock.js'
 import type { ChangesResult } from './changes/checks.js'
 import { type ChaosCommand, chaosCommand } from './command.js'
 import type { HandlersReport } from './handlers/checks.js'
 import type { OutboxResult } from './outbox/checks.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 interface ChaosExit {
   readonly code: number

@@ -7,7 +7,7 @@ import { thingHappened } from '../support/events.js'
 import { type ConsumerName, pathOf, setUpShop } from './set-up.js'
 
 const IS_LONG = process.env['OUTBOX_LONG_TESTS'] === '1'
-vi.setConfig({ testTimeout: IS_LONG ? 1_800_000 : 300_000 })
+if (IS_LONG) vi.setConfig({ testTimeout: 1_800_000 })
 
 type Shop = Awaited<ReturnType<typeof setUpShop>>
 

@@ -1,11 +1,9 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published } from './calls.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it('the sweeper takes over an event that keeps failing with InternalFailure, and delivers it later', async () => {
   const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))

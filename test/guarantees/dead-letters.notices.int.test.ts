@@ -1,7 +1,7 @@
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import { ConnectionReset } from 'serverless-outbox/local'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import {
   type OutboxCloudSetup,
   REDRIVE,
@@ -14,8 +14,6 @@ import { readRows, untilSettled } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { published, sumOfMetric } from './calls.js'
 import { IN_COMMIT_ORDER, setUpDeadLetter } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it('a notice whose response was lost is sent twice, and redriving both copies delivers the event once', async () => {
   const setup = await setUpDeadLetter({

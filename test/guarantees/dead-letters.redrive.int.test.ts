@@ -1,11 +1,9 @@
 import { ReceiveMessageCommand, SendMessageCommand } from '@aws-sdk/client-sqs'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { REDRIVE, RELAY } from '../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../support/cloud/queues.js'
 import { readRows } from '../support/cloud/rows.js'
 import { setUpDeadLetter } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 /** The relay cannot send the notice here, so the sweeper sends it. */
 const setUp = () =>

@@ -7,7 +7,7 @@ import {
   jsonResponse,
   type Next,
 } from 'serverless-outbox/local'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 import { markedId, published, sentEventIds } from './calls.js'
@@ -16,8 +16,6 @@ import { RelayMapping } from './outages/admin-changes.js'
 import { expectSettled } from './outages/expectations.js'
 import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './outages/set-up.js'
 import { IN_COMMIT_ORDER, MINUTE, SECOND, seededRandom, untilAllPublished } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 interface DuplicatesSetup extends OutageSetup {
   readonly tracker: DuplicateCauses

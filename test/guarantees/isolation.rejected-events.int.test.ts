@@ -1,14 +1,12 @@
 import { ReceiveMessageCommand } from '@aws-sdk/client-sqs'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { readRows } from '../support/cloud/rows.js'
 import { arrivalDelay, expectWritesSucceeded, RELAY_DELAY } from './outages/expectations.js'
 import { setUpOutage } from './outages/set-up.js'
 import { IN_COMMIT_ORDER, MINUTE } from './set-up.js'
 
 const INTERVAL = 5 * MINUTE
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // A malformed event dies immediately, and its aggregate's later events follow without delay. An event that is rejected
 // for another reason dies after `giveUpAfter`. The relay hands it over with its aggregate's later events, and the next

@@ -24,7 +24,7 @@ const SIZE = LONG
   ? { simulations: 40, steps: 400, longSteps: 12_000 }
   : { simulations: 4, steps: 250, longSteps: 600 }
 
-vi.setConfig({ testTimeout: LONG ? 3_600_000 : 240_000 })
+if (LONG) vi.setConfig({ testTimeout: 3_600_000 })
 beforeAll(() => {
   vi.useFakeTimers({ toFake: ['Date'] })
 })

@@ -4,13 +4,11 @@ import { cp } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
-import { afterAll, expect, it, vi } from 'vitest'
+import { afterAll, expect, it } from 'vitest'
 import { signIn } from '../../cli/test/commands/set-up.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { shopInSteps } from './shop-in-steps.js'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 const { assemblyOf, remove } = await shopInSteps('Shared')
 const cloud = await startEnforcedCloud({ assembly: assemblyOf(0) })

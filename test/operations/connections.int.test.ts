@@ -18,14 +18,12 @@ import { Duration, Stack } from 'aws-cdk-lib'
 import type { CfnRule } from 'aws-cdk-lib/aws-events'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer } from 'serverless-outbox'
-import { afterAll, expect, vi } from 'vitest'
+import { afterAll, expect } from 'vitest'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
 import { CONNECTIONS } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { testSections } from './test-sections.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 const HANDLER = 'exports.handler = async ({ Records }) => console.log(JSON.stringify(Records))'
 const IN_SHOP = ['Disabled', 'Untargeted', 'Deleted', 'Stopped']

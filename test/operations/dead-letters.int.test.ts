@@ -2,7 +2,7 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import type { OutboxEvent } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { expect, onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
@@ -10,9 +10,6 @@ import { runAwsCli } from './aws-cli.js'
 import { DEAD_LETTERS } from './headings.js'
 import { queueLength, setUpRunbook } from './set-up.js'
 import { testSections } from './test-sections.js'
-
-// Each test simulates many minutes.
-vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const REDRIVE = 'Shop/Outbox/Redrive'

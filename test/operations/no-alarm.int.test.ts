@@ -9,7 +9,7 @@ import { Code } from 'aws-cdk-lib/aws-lambda'
 import { PermanentError } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { recordConsumer } from 'serverless-outbox/testing'
-import { afterAll, beforeEach, expect, vi } from 'vitest'
+import { afterAll, beforeEach, expect } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { DAY } from '../../local/cloud/time/clock.js'
@@ -30,7 +30,6 @@ import {
 import { setUpRunbook } from './set-up.js'
 import { runCommand, testSections } from './test-sections.js'
 
-vi.setConfig({ testTimeout: 240_000 })
 useShortPolls()
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-no-alarm-'))

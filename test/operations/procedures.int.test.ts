@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import type { CfnResource } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { beforeEach, describe, expect, it } from 'vitest'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
@@ -20,9 +20,6 @@ import { PROCEDURES, RARE_PROCEDURES } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { copyTable, settingStubs } from './set-up-restore.js'
 import { files, runCommand, type Step, testSections } from './test-sections.js'
-
-// Each test simulates many minutes.
-vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const LOST_REGION = 'eu-west-1'

@@ -5,7 +5,7 @@ import { DynamoDB } from '@aws-sdk/client-dynamodb'
 import { Lambda } from '@aws-sdk/client-lambda'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import type { TableAttributesV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { afterAll, beforeEach, expect, it, vi } from 'vitest'
+import { afterAll, beforeEach, expect, it } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { signIn } from '../../cli/test/commands/set-up.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
@@ -16,7 +16,6 @@ import { readSections } from '../support/docs/runbook.js'
 import { followCloudClock } from '../support/time/follow-cloud.js'
 import { restoreTable, setUpApp } from './set-up-restore.js'
 
-vi.setConfig({ testTimeout: 240_000 })
 useShortPolls()
 
 const synth = await setUpApp()

@@ -9,7 +9,7 @@ import { Code } from 'aws-cdk-lib/aws-lambda'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import type { ConsumerDefinition } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
-import { afterAll, beforeEach, expect, vi } from 'vitest'
+import { afterAll, beforeEach, expect } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
@@ -30,7 +30,6 @@ import {
 import { setUpRunbook } from './set-up.js'
 import { queriedFields, type Step, testSections } from './test-sections.js'
 
-vi.setConfig({ testTimeout: 240_000 })
 useShortPolls()
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-services-'))

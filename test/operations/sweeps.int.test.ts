@@ -1,16 +1,13 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import type { OutboxEvent } from 'serverless-outbox'
-import { expect, onTestFinished, vi } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { newFence } from '../../lib/store/row.js'
 import { killCaller } from '../support/cloud/outbox-cloud.js'
 import { editRow } from '../support/cloud/rows.js'
 import { SWEEPS } from './headings.js'
 import { setUpRunbook } from './set-up.js'
 import { testSections } from './test-sections.js'
-
-// Each test simulates many minutes.
-vi.setConfig({ testTimeout: 240_000 })
 
 const SWEEPER = 'Shop/Outbox/Sweeper'
 const HOUR = 60 * 60_000

@@ -87,7 +87,7 @@ function runHere(meanwhile: (jump: (ms: number) => void) => unknown, rangeMs = 6
 
 it('runs each full hour, and reads a settled event only once', async () => {
   await passFullHour(cloud)
-  // Another full hour may have come during the set-up.
+  // With another `TEST_TIME`, a full hour may have come during the set-up.
   const starts = cloud.invocations(VERIFIER).map(({ begin }) => begin)
   expect(starts.filter((at) => at.getUTCMinutes() !== 0)).toEqual([])
   expect(starts.filter((at) => cloud.clock.now() - at.getTime() < 3_600_000)).toHaveLength(1)

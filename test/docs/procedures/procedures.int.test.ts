@@ -34,7 +34,6 @@ import {
 } from './running-app.js'
 import { DEPLOY, type Service, type Version } from './set-up.js'
 
-vi.setConfig({ testTimeout: 300_000, hookTimeout: 120_000 })
 useShortPolls()
 
 const FAILURES = 'docs/guide/04-failures.md'

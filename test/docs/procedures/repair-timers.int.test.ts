@@ -32,8 +32,6 @@ import { followCloudClock } from '../../support/time/follow-cloud.js'
 import { sectionOf, stepsOf } from './steps.js'
 import { expiry, keyOf, type Request, reminders, setTimer } from './timer-shop.js'
 
-vi.setConfig({ testTimeout: 300_000 })
-
 const COPY = 'Shop-Copy'
 const DELETED = ['reminded', 'silent']
 

@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { killCaller, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { entriesOf, published } from '../calls.js'
 import { IN_COMMIT_ORDER, writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it('an event that crashes every function delays its shard for a while, stays PENDING, and arrives after a fix', async () => {
   const setup = await setUpOutboxCloud(

@@ -8,15 +8,13 @@ import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices, receiveBodies } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { sumOfMetric } from '../calls.js'
 import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 const BYTES = Uint8Array.of(0, 1, 254, 255)
 

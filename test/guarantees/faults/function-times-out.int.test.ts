@@ -1,6 +1,6 @@
 import { Duration } from 'aws-cdk-lib'
 import { type ApiCall, ConnectionReset, type LocalCloud } from 'serverless-outbox/local'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { REDRIVE, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { readRows } from '../../support/cloud/rows.js'
@@ -13,8 +13,6 @@ import {
   untilAllPublished,
   writeDueEvents,
 } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it('a relay that times out at any of its calls gets its records again, and repeats only unmarked events', async () => {
   const setup = await setUpOutboxCloud(

@@ -1,14 +1,12 @@
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
 import type { OutboxEvent } from 'serverless-outbox'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { type OutboxCloudSetup, RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { editRow, type Row, readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../calls.js'
 import { expectEachArrivedOnce } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // The relay gets one minute, and the sweeper takes over a row 16 minutes after it was written.
 const PROPS = {

@@ -1,13 +1,11 @@
 import { DeleteCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { isClaim, published, sendsEvents } from '../calls.js'
 import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 type Edits = Readonly<Record<string, Readonly<Record<string, unknown>>>>
 

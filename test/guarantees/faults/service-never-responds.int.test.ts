@@ -1,13 +1,11 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { REDRIVE, RELAY, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
 import { published } from '../calls.js'
 import { IN_COMMIT_ORDER, setUpDeadLetter, writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // Each call has a timeout, so that the function has time left to record what it did. If Lambda stopped the invocation,
 // that knowledge would be lost.

@@ -1,11 +1,9 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { killCaller, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { entriesOf, isClaim, isMark, published, sendsEvents } from '../calls.js'
 import { writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it.each(['before', 'after'])(
   'a sweeper that is killed just %s its mark loses no event, and only unmarked events are repeated',

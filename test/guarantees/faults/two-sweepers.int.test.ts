@@ -2,13 +2,11 @@ import { InvokeCommand, LambdaClient, UpdateFunctionConfigurationCommand } from 
 import { Duration } from 'aws-cdk-lib'
 import type { ApiCall } from 'serverless-outbox/local'
 import { ConnectionReset } from 'serverless-outbox/local'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { type OutboxCloudSetup, SWEEPER, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows } from '../../support/cloud/rows.js'
 import { isClaim, lookedUpIds, published, sendsEvents } from '../calls.js'
 import { expectEachArrivedOnce, writeDueEvents } from '../set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 /** The construct limits a sweep to half a lease, so this changes the function's timeout by hand. */
 async function setUpLongSweeps(): Promise<OutboxCloudSetup> {

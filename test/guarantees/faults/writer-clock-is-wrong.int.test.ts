@@ -8,8 +8,6 @@ import { thingHappened } from '../../support/events.js'
 import { published } from '../calls.js'
 import { expectEachArrivedOnce, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 
-vi.setConfig({ testTimeout: 240_000 })
-
 const WRITERS = { behind: -10 * MINUTE, right: 0, ahead: 10 * MINUTE } as const
 
 /** Each writer commits three events, and takes their IDs, times and fences from its clock. */

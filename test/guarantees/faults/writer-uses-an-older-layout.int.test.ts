@@ -1,13 +1,11 @@
 import { createHash, randomUUID } from 'node:crypto'
 import { DynamoDBClient, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { moveNotices } from '../../support/cloud/queues.js'
 import { editRow, readRows } from '../../support/cloud/rows.js'
 import { published } from '../calls.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 interface OldEvent {
   readonly eventId: string

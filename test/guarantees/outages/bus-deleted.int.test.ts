@@ -10,13 +10,11 @@ import {
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { MINUTE } from '../set-up.js'
 import { expectSettled } from './expectations.js'
 import type { OutageSetup } from './set-up.js'
 import { advanceTo, CALM, setUpOutage } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // When the bus is back, some records are older than the mapping's limit of two minutes, and some are younger. Nothing
 // is sent without a bus, so there are no duplicates.

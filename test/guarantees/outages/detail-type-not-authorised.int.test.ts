@@ -1,7 +1,7 @@
 import { EventBridgeClient, PutPermissionCommand, RemovePermissionCommand } from '@aws-sdk/client-eventbridge'
 import { Duration } from 'aws-cdk-lib'
 import { defineEvent } from 'serverless-outbox'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { z } from 'zod'
 import { RELAY } from '../../support/cloud/outbox-cloud.js'
 import { sumOfMetric } from '../calls.js'
@@ -11,8 +11,6 @@ import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, setUpOutage } from './set-up.js'
 
 const INTERVAL = 10 * MINUTE
-
-vi.setConfig({ testTimeout: 240_000 })
 
 const thingForbidden = defineEvent('ThingForbidden', {
   version: 1,

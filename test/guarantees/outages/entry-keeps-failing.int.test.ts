@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { HOUR, IN_COMMIT_ORDER, MINUTE } from '../set-up.js'
 import { arrivalDelay, expectSettled, RELAY_DELAY } from './expectations.js'
 import { advanceTo, setUpOutage } from './set-up.js'
 
 const INTERVAL = 30 * MINUTE
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // An event that is at fault is given up after a day. InternalFailure is EventBridge's fault, so that must not happen
 // here. A failed entry was not accepted, so there are no duplicates.

@@ -11,7 +11,7 @@ import { advanceTo, BUSY, CALM, type OutageSetup, type Rate, setUpOutage } from 
 // construct and of the local cloud's shards.
 const IS_LONG = (process.env['OUTBOX_LONG_TESTS'] ?? '') !== ''
 
-vi.setConfig({ testTimeout: IS_LONG ? 3 * HOUR : 240_000 })
+if (IS_LONG) vi.setConfig({ testTimeout: 3 * HOUR })
 
 interface Outage {
   readonly duration: number

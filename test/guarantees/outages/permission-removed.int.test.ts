@@ -1,5 +1,5 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { HOUR, MINUTE } from '../set-up.js'
 import { denyUntil } from './admin-changes.js'
 import { expectSettled } from './expectations.js'
@@ -7,8 +7,6 @@ import { advanceTo, CALM, setUpOutage } from './set-up.js'
 
 /** With OUTBOX_LONG_TESTS the outage lasts longer than the stream keeps its records. */
 const OUTAGE = (process.env['OUTBOX_LONG_TESTS'] === undefined ? 8 : 25) * HOUR
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // A denied call sends nothing, so there are no duplicates. A record age of two minutes keeps the number of calls low.
 it('every event is delivered when the permission to put events is restored after hours', async () => {

@@ -1,5 +1,5 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { lookedUpIds } from '../calls.js'
 import { HOUR, MINUTE } from '../set-up.js'
 import { RelayMapping } from './admin-changes.js'
@@ -15,8 +15,6 @@ const INTERVAL = 10 * MINUTE
 const SHORT_GRACE = 2 * MINUTE
 const FIRST_WITHIN = 2 * INTERVAL + SHORT_GRACE + RELAY_DELAY
 const LATER_WITHIN = SHORT_GRACE + INTERVAL + RELAY_DELAY
-
-vi.setConfig({ testTimeout: 240_000 })
 
 interface MappingSetup extends OutageSetup {
   readonly mapping: RelayMapping

@@ -1,6 +1,6 @@
 import { DescribeTableCommand, DynamoDBClient, UpdateTableCommand } from '@aws-sdk/client-dynamodb'
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { MINUTE, SECOND } from '../set-up.js'
 import { addToRoles, RelayMapping } from './admin-changes.js'
 import { arrivalDelay, expectSettled } from './expectations.js'
@@ -9,8 +9,6 @@ import { CALM, setUpOutage } from './set-up.js'
 const INTERVAL = 5 * MINUTE
 const RECORD_AGE = 10 * MINUTE
 const GRACE = RECORD_AGE + 15 * MINUTE
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // Writes have no stream record while the stream is off. The mapping is still enabled, so the sweeper waits for the
 // whole grace period. No two workers hold the same event, so there are no duplicates.

@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { markedId } from '../calls.js'
 import { IN_COMMIT_ORDER, MINUTE, SECOND } from '../set-up.js'
 import { arrivalDelay, expectOrder, expectSettled } from './expectations.js'
 import { advanceTo, BUSY, type OutageSetup, setUpOutage } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 /** The relay has at most one execution environment for each shard, so by default it has one. */
 async function setUp(shards = 1, props: TransactionalOutboxProps = {}): Promise<OutageSetup> {

@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { HOUR, MINUTE } from '../set-up.js'
 import { addToRoles, setVariables } from './admin-changes.js'
 import { expectSettled } from './expectations.js'
 import { advanceTo, CALM, setUpOutage } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 // PutEvents to a missing bus would report success and drop the events. Nothing is sent while the name is wrong, so
 // there are no duplicates.

@@ -4,10 +4,8 @@ import {
   ListTargetsByRuleCommand,
   RemoveTargetsCommand,
 } from '@aws-sdk/client-eventbridge'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { setUpShop } from './set-up.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 it('deployed stacks switch between the sets, and an alarm that is on stays on', async () => {
   const { cloud, run, publish, alarms, paging, switchTo } = await setUpShop({ consumer: 'standalone' })

@@ -1,6 +1,6 @@
 import { GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { registerRunningCloud } from '../../../cli/commands/running-cloud.js'
 import { isInvalidLine, readArchivedEvent } from '../../../lib/archive/read-archive.js'
 import { METRIC } from '../../../lib/telemetry/names.js'
@@ -16,8 +16,6 @@ import { receiveBodies } from '../../support/cloud/queues.js'
 import { recordedReleases } from '../../support/earlier-releases.js'
 import { LATER_RELEASE_ATTRIBUTES, makeDueNow, rowOfLaterRelease, text } from './adapt-row.js'
 import { setUpOutboxes, type UpgradedOutbox } from './set-up.js'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 /** A recorded row that was put into the table of a running outbox. */
 interface StoredRecording extends RecordedRow {

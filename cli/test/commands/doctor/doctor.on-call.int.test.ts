@@ -12,8 +12,6 @@ import type { Finding } from '../../../commands/doctor/check.js'
 import { Alarms } from '../../../commands/shared/aws/alarms.js'
 import { signIn } from '../set-up.js'
 
-vi.setConfig({ testTimeout: 120_000 })
-
 const mail = { name: 'Mail', log: 'mail', types: ['OrderPlaced', 'PaymentDue'] }
 const version: Version = {
   source: 'shop.orders',

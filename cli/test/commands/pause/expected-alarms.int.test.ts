@@ -1,12 +1,10 @@
 import { Duration } from 'aws-cdk-lib'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { beforeEach, expect, it, onTestFinished } from 'vitest'
 import { setUpRunbook } from '../../../../test/operations/set-up.js'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
 import { signIn } from '../set-up.js'
 import { waitInCloudTime } from '../skip-waits.js'
-
-vi.setConfig({ testTimeout: 240_000 })
 
 const props: TransactionalOutboxProps = { monitoring: {}, relay: { maxRecordAge: Duration.minutes(15) } }
 const { cloud, deploy, writeOne, firingAlarms, raisedAlarms } = await setUpRunbook({ props })
