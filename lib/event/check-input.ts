@@ -111,6 +111,7 @@ const MEMBERS: Readonly<Record<keyof EventInput<unknown>, true>> = {
   aggregateVersion: true,
   availableAt: true,
   causationId: true,
+  cause: true,
   context: true,
   correlationId: true,
   data: true,
@@ -149,6 +150,15 @@ export function assertEventInput(type: string, input: EventInput<unknown>): void
     if (id !== undefined && (typeof id !== 'string' || id.length === 0))
       throw expected(name, 'be a non-empty string', id, type)
   if (context !== undefined) assertContext(type, context)
+  const { cause = null } = input
+  if (cause !== null && typeof cause.eventId !== 'string')
+    throw expected(
+      'cause',
+      'be an event that the handler has received, or null',
+      undefined,
+      type,
+      'a value without `eventId`',
+    )
 }
 
 function isSortableDate(value: unknown): boolean {

@@ -12,14 +12,31 @@ export interface Cause {
   readonly context: Readonly<Record<string, string>>
   /** The context was signed with a key that the consumer knows. */
   readonly isVerified: boolean
+  /** The span of the event's message. It is set in a batch, where the active span belongs to all events of the run. */
+  readonly span?: string
+}
+
+interface Scope {
+  cause?: Cause
+  /** Replaces `cause` in a batch handler. It returns the events of the current run. */
+  batch?: () => readonly Cause[]
 }
 
 /**
  * Timers and workers that a handler starts keep its asynchronous context, so the cause is removed when it ends. Otherwise
  * a shared worker would give the first tenant's context to every later event. No context is safer than a wrong one.
  */
-function causes(): AsyncLocalStorage<{ cause: Cause | undefined }> {
+function causes(): AsyncLocalStorage<Scope> {
   return sharedState('causes', () => new AsyncLocalStorage())
+}
+
+async function runInScope<Result>(scope: Scope, handler: () => Promise<Result>): Promise<Result> {
+  try {
+    return await causes().run(scope, handler)
+  } finally {
+    scope.cause = undefined
+    scope.batch = undefined
+  }
 }
 
 /**
@@ -28,18 +45,19 @@ function causes(): AsyncLocalStorage<{ cause: Cause | undefined }> {
  */
 export const ambientCause = {
   /** Sets the cause until the handler's promise settles. */
-  async run<Result>(cause: Cause, handler: () => Promise<Result>): Promise<Result> {
-    const scope: { cause: Cause | undefined } = { cause }
-    try {
-      return await causes().run(scope, handler)
-    } finally {
-      scope.cause = undefined
-    }
+  run<Result>(cause: Cause, handler: () => Promise<Result>): Promise<Result> {
+    return runInScope({ cause }, handler)
   },
 
-  /** Returns the running handler's cause. It warns if the caller was started by a handler that has ended. */
-  getStore(): Cause | undefined {
+  /** Like `run`, for a batch handler. Each event that it publishes must name its cause. */
+  runBatch<Result>(batch: () => readonly Cause[], handler: () => Promise<Result>): Promise<Result> {
+    return runInScope({ batch }, handler)
+  },
+
+  /** Returns the running handler's cause, or a batch's causes. It warns if the caller was started by a handler that has ended. */
+  getStore(): Cause | Cause[] | undefined {
     const scope = causes().getStore()
+    if (scope?.batch !== undefined) return [...scope.batch()]
     if (scope !== undefined && scope.cause === undefined)
       warnOnce(
         'OUTBOX_HANDLER_ENDED',

@@ -83,7 +83,8 @@ export function defineEvent<Type extends string, Schema extends StandardSchemaV1
       // The path is for events without metadata, which count as version 1.
       if (shape !== undefined && version === 1 && aggregateIdPath !== undefined)
         warnOfMissingAggregateId(type, dataText, aggregateIdPath)
-      return markValidated({ eventId, ...fields, dataText }, { hashes, shape, source })
+      const causeId = input.cause === null ? null : input.cause?.eventId
+      return markValidated({ eventId, ...fields, dataText }, { hashes, shape, source, causeId })
     },
   }
 }

@@ -17,6 +17,8 @@ export interface Findings {
   readonly shape?: EventDefinition['shape']
   /** The definition's `source`. */
   readonly source?: string
+  /** The ID of the input's `cause`. It is null for `cause: null`. */
+  readonly causeId?: string | null
 }
 
 /** Marks an event as one that its definition has validated. */

@@ -12,7 +12,7 @@ import {
 import { reasonOf } from '../consumer/message/handler-errors.js'
 import { invalidOption } from '../errors.js'
 import { wellFormedTraceparent } from '../event/trace.js'
-import type { TracedDelivery, TracedOutcome, Tracing } from '../telemetry/tracing.js'
+import type { TracedDelivery, TracedOutcome, TracedRun, Tracing } from '../telemetry/tracing.js'
 import { isPlainObject } from '../util/json.js'
 
 /** The options of `openTelemetry`. */
@@ -44,6 +44,8 @@ export interface OpenTelemetryOptions {
  *   little time was left), `refused` (the message is invalid, or its type or version is unknown) or `failed`
  * - `error.type`: the error's code or name, if the outcome is `refused` or `failed`
  *
+ * Each run of a batch handler also has a span, named `handle batch`, which links to the spans of its events.
+ *
  * https://opentelemetry.io/docs/specs/semconv/messaging/messaging-spans/
  *
  * @throws OutboxError INVALID_CONFIGURATION naming the invalid option
@@ -57,26 +59,47 @@ export function openTelemetry(options: OpenTelemetryOptions = {}): Tracing {
   const { continueTrace = false } = options
   return {
     traceparent: () => traceparentOf(activeSpanContext()),
-    async process(delivery, work) {
-      const span = guarded(() => startSpan(delivery, continueTrace))
-      if (span === undefined) return work()
-      let hasEnded = false
-      const end = (outcome: TracedOutcome): void => {
-        if (!hasEnded) guarded(() => endSpan(span, outcome))
-        hasEnded = true
-      }
-      // Lambda freezes work that is no longer awaited, so its span would never be exported.
-      const { signal } = delivery
-      signal?.addEventListener('abort', () => end({ kind: 'failed', error: signal.reason }))
-      try {
-        const outcome = await context.with(trace.setSpan(context.active(), span), work)
-        end(outcome)
-        return outcome
-      } catch (error) {
-        end({ kind: 'failed', error })
-        throw error
-      }
-    },
+    process: (delivery, work) =>
+      runInSpan(
+        () => startSpan(delivery, continueTrace),
+        delivery.signal,
+        work,
+        (outcome) => outcome,
+      ),
+    processBatch: (run, work) =>
+      runInSpan(
+        () => startRunSpan(run),
+        run.signal,
+        work,
+        () => ({ kind: 'handled' }),
+      ),
+  }
+}
+
+async function runInSpan<Result>(
+  start: () => Span,
+  signal: AbortSignal | undefined,
+  work: () => Promise<Result>,
+  outcomeOf: (result: Result) => TracedOutcome,
+): Promise<Result> {
+  const span = guarded(start)
+  if (span === undefined) return work()
+  let hasEnded = false
+  const end = (outcome: TracedOutcome): void => {
+    signal?.removeEventListener('abort', onAbort)
+    if (!hasEnded) guarded(() => endSpan(span, outcome))
+    hasEnded = true
+  }
+  // Lambda freezes work that is no longer awaited, so its span would never be exported.
+  const onAbort = (): void => end({ kind: 'failed', error: signal?.reason })
+  signal?.addEventListener('abort', onAbort)
+  try {
+    const result = await context.with(trace.setSpan(context.active(), span), work)
+    end(outcomeOf(result))
+    return result
+  } catch (error) {
+    end({ kind: 'failed', error })
+    throw error
   }
 }
 
@@ -116,6 +139,16 @@ function startSpan(delivery: TracedDelivery, continueTrace: boolean): Span {
     },
     parent === undefined ? context.active() : trace.setSpanContext(context.active(), parent),
   )
+}
+
+function startRunSpan({ events }: TracedRun): Span {
+  return trace.getTracer('serverless-outbox').startSpan('handle batch', {
+    attributes: { 'messaging.batch.message_count': events.length },
+    links: events.flatMap(({ eventId, span }) => {
+      const link = spanContextOf(span)
+      return link === undefined ? [] : [{ context: link, attributes: { 'outbox.event.id': eventId } }]
+    }),
+  })
 }
 
 /** The aggregate's ID and the event's context are left out, because they can identify a person. */

@@ -10,6 +10,7 @@ import { ITEM_MAX_BYTES, RESERVED_SOURCE } from '../limits.js'
 import { newRow, type RowOrigin } from '../store/row.js'
 import { groupBy } from '../util/collections.js'
 import { warnOnce } from '../util/warn-once.js'
+import { findCause } from './event-cause.js'
 
 export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'contextSignature'> {
   readonly request: CurrentRequest
@@ -25,7 +26,8 @@ export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'co
  *
  * @throws OutboxError DUPLICATE_EVENT when an event is given twice
  * @throws OutboxError EVENT_TOO_LARGE when `create` stopped counting an event's bytes
- * @throws OutboxError INVALID_EVENT for a value that does not come from a definition's `create`, or has a source of AWS
+ * @throws OutboxError INVALID_EVENT for a value that does not come from a definition's `create`, has a source of AWS, or has
+ * a wrong `cause`
  */
 export async function outboxRows(
   events: readonly OutboxEvent[],
@@ -48,16 +50,18 @@ export async function outboxRows(
   const chain = events[0]?.correlationId ?? events[0]?.eventId
   const histories = groupBy(events.toSorted(byVersion), historyOf)
   const rows: Record<string, string>[] = []
-  const cause = ambientCause.getStore()
+  const running = ambientCause.getStore()
   for (const [index, made] of events.entries()) {
+    const cause = findCause(made, index, running)
     // Each step only fills in what is missing. The active span is closer to the event than the consumed event's writer.
-    const traced = withTraceparent(made, request.traceparent)
+    const traced = withTraceparent(made, request.traceparent && (cause?.span ?? request.traceparent))
     const caused = causedEvent(traced, cause, contextKeys ?? [], contextSigner !== undefined)
     const event = withRequestContext(caused, request)
     assertContextKeys(event, contextKeys, index)
     if (cause !== undefined) warnOfOverriddenContext(made, event, request)
     const position = positionIn(histories.get(historyOf(made)) ?? [made], made)
-    const correlationId = event.correlationId ?? chain ?? event.eventId
+    const startsFlow = findingsOf(made).causeId === null
+    const correlationId = event.correlationId ?? (startsFlow ? undefined : chain) ?? event.eventId
     const contextSignature =
       event.context === undefined ? undefined : await signature(contextSigner, event, event.context)
     const { source = origin.source } = findingsOf(event)

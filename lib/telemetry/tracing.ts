@@ -12,6 +12,16 @@ export interface Tracing {
     delivery: TracedDelivery,
     work: () => Promise<Outcome>,
   ) => Promise<Outcome>
+  /** Runs one run of a batch handler inside a span. A release before 0.14.0 lacks this. */
+  readonly processBatch?: <Result>(run: TracedRun, work: () => Promise<Result>) => Promise<Result>
+}
+
+/** What a span may know about one run of a batch handler. */
+export interface TracedRun {
+  /** `span` is the `traceparent` of the event's own span. */
+  readonly events: readonly { readonly eventId: string; readonly span?: string }[]
+  /** Aborts if the consumer stops waiting for the work. */
+  readonly signal?: AbortSignal
 }
 
 /** What a span may know about a message. It has no event data. */

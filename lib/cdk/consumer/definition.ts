@@ -10,6 +10,7 @@ import { isObject } from '../../util/guards.js'
 import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'
 import { assertPropTypes, invalidConfiguration } from '../synth/validation.js'
+import { batchSizes } from './batch.js'
 import type { EventOrigin } from './consumer-props.js'
 import {
   CONSUMER_PROP_TYPES,
@@ -31,6 +32,7 @@ export function definitionInput(consumer: Construct, definition: unknown, untype
   const { effects } = definition
   const props = {
     ...given,
+    ...batchSizes(definition, given),
     ...selectionOf(definition),
     consumerName: given.consumerName ?? definition.name,
     inbox: effects === 'repeatable' ? undefined : { ...given.inbox, effects },
@@ -147,7 +149,7 @@ const AS_ARGUMENT = 'only `addConsumer` has that prop. `new OutboxConsumer` take
 
 /** What to do about a prop that this form does not have. */
 const ELSEWHERE = new Map([
-  ...['events', 'allEvents', 'allEventsOf', 'effects', 'order', 'inbox.effects'].map(
+  ...['events', 'allEvents', 'allEventsOf', 'effects', 'order', 'batch', 'inbox.effects'].map(
     (path) => [path, IN_DEFINITION] as const,
   ),
   ['maxReceiveCount', 'it is calculated from the waits. Set `retry.giveUpAfter` instead.'],
@@ -208,6 +210,10 @@ function validateAgainst(definition: ConsumerDefinition, props: GivenConsumerPro
     [
       waits && Boolean(queue?.fifo ?? fifo),
       "Expected no FIFO queue for an ordered consumer: such a queue cannot hold one message and go on with the next. Use a standard queue, or set the definition's `order` to 'report'.",
+    ],
+    [
+      definition.batch !== undefined && Boolean(queue?.fifo ?? fifo),
+      "Expected no FIFO queue with `batch`: the events behind a failed one would overtake it. Use a standard queue, or leave out the definition's `batch`.",
     ],
   ]
   return errors.flatMap(([wrong, text]) => (wrong ? [text] : []))

@@ -80,7 +80,7 @@ function minVisibility(handlerTimeout: Duration, window: Duration): number {
 const STANDARD_BATCH = 10_000
 const FIFO_BATCH = 10
 /** The largest batch that Lambda allows without a batching window. */
-const MAX_BATCH_WITHOUT_WINDOW = 10
+export const MAX_BATCH_WITHOUT_WINDOW = 10
 
 const UNKNOWN_TIMEOUT =
   "Expected `visibilityTimeout` to be set, because the handler's timeout " +

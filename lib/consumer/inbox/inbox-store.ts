@@ -68,6 +68,12 @@ export class InboxStore {
     }
   }
 
+  /** Returns whether each of these events has a record. @throws as `InboxReader` does */
+  async readHandled(eventIds: readonly string[]): Promise<boolean[]> {
+    const keys = eventIds.map((eventId) => inboxKey(this.#consumer, eventId, this.#table.keys))
+    return (await this.#reader.read(keys)).map((record) => record !== undefined)
+  }
+
   /** Reads the consumer's other items, such as retry state and held copies. @throws as `InboxReader` does */
   readItems(keys: readonly Record<string, string>[]): Promise<(Item | undefined)[]> {
     return this.#reader.read(keys)

@@ -7,6 +7,7 @@ import type { Outbox } from '../../outbox/outbox.js'
 import { assertTracing } from '../../telemetry/tracing.js'
 import { type Clock, systemClock } from '../../util/clock.js'
 import { isBetween } from '../../util/guards.js'
+import type { BatchSettings } from '../batch/batches.js'
 import type { InboxTable } from '../inbox/inbox-store.js'
 import type { QueueUrls } from '../message/consumer-queue.js'
 import type { InterpreterOptions } from '../message/interpreter.js'
@@ -42,6 +43,8 @@ export interface ConsumerSettings extends CommonSettings, InterpreterOptions {
   readonly name?: string
   readonly inbox?: InboxEffects & Partial<InboxTable>
   readonly hold?: { readonly from: Start } & Partial<HoldSchedule & QueueUrls>
+  /** @default - each event has a run of its own */
+  readonly batch?: BatchSettings
   /** Whether the consumer receives every event of its aggregates. */
   readonly getsAllEvents: boolean
   /** Whether a transactional inbox stores each aggregate's position, which costs a write. */

@@ -3,6 +3,7 @@
 import { CONSUMER_NAME } from '../../environment.js'
 import { invalidOption } from '../../errors.js'
 import type { ConsumedDefinition } from '../../event/event-types.js'
+import { TRANSACTION_MAX_ACTIONS } from '../../limits.js'
 import { isBetween, isObject } from '../../util/guards.js'
 
 /**
@@ -46,6 +47,8 @@ export interface ConsumerDefinition<
   readonly takesOtherTypes: TakesOtherTypes
   /** The aggregate type that limits those other types. */
   readonly allEventsOf?: string
+  /** Only set if one function handles several events in one transaction. */
+  readonly batch?: { readonly maxEvents: number }
 }
 
 /** The second argument of `defineConsumer`. Its type parameters are inferred. */
@@ -55,6 +58,7 @@ export interface ConsumerDefinitionOptions<
   Order = ConsumerOrder,
   AllEvents = true,
   AllEventsOf = string,
+  Batch = never,
 > {
   /** The event definitions to receive. Each needs a handler. @default - none, with `allEvents` or `allEventsOf` */
   readonly events?: readonly Event[]
@@ -70,12 +74,26 @@ export interface ConsumerDefinitionOptions<
   readonly allEvents?: AllEvents
   /** Also receives every other event of this aggregate type, in the handler `'*'`. @default - only `events` */
   readonly allEventsOf?: AllEventsOf
+  /**
+   * Passes up to `maxEvents` events, from 2 to 99, to one function, and commits them in one transaction. Use it for an item
+   * that many events change, as in `batch: { maxEvents: 50 }`. It needs `effects: 'transaction'`, and allows no `order`,
+   * `fifo` or `concurrency`. See docs/batches.md.
+   * @default - each event has a transaction of its own
+   */
+  readonly batch?: Batch
 }
 
 /** The compiler's error prints this type, and so the fix. */
 type OrderRule<Effects> = Effects extends 'transaction'
   ? unknown
   : { readonly order?: { readonly "needs effects: 'transaction'": true } }
+
+/** Without `batch`, the definition's type stays a plain `ConsumerDefinition`. It also does if the options are `any`. */
+type WithBatch<Batch> = [Batch] extends [undefined]
+  ? unknown
+  : { readonly batch: { readonly maxEvents: number } }
+
+type AnyOptions = Omit<ConsumerDefinitionOptions, 'batch'> & Pick<ConsumerDefinition, 'batch'>
 
 /** The key of the handler for types that `events` does not list. */
 export const OTHER_TYPES = '*'
@@ -104,13 +122,16 @@ export function defineConsumer<
     | undefined = undefined,
   AllEvents extends true = never,
   AllEventsOf extends string = never,
+  Batch extends { readonly maxEvents: number } = never,
 >(
   name: string,
-  options: ConsumerDefinitionOptions<Event, Effects, Order, AllEvents, AllEventsOf> & OrderRule<Effects>,
-): ConsumerDefinition<Event, Effects, Order, [AllEvents | AllEventsOf] extends [never] ? false : true>
-export function defineConsumer(name: string, options: ConsumerDefinitionOptions): ConsumerDefinition {
+  options: ConsumerDefinitionOptions<Event, Effects, Order, AllEvents, AllEventsOf, Batch> &
+    OrderRule<Effects>,
+): ConsumerDefinition<Event, Effects, Order, [AllEvents | AllEventsOf] extends [never] ? false : true> &
+  WithBatch<Batch>
+export function defineConsumer(name: string, options: AnyOptions): ConsumerDefinition {
   assertDefinition(name, options)
-  const { events = [], effects, order, allEvents, allEventsOf } = options
+  const { events = [], effects, order, allEvents, allEventsOf, batch } = options
   return Object.freeze({
     kind: 'consumer',
     name,
@@ -119,6 +140,7 @@ export function defineConsumer(name: string, options: ConsumerDefinitionOptions)
     order: isObject(order) ? Object.freeze({ ...order }) : order,
     takesOtherTypes: allEvents === true || allEventsOf !== undefined,
     ...(allEventsOf === undefined ? {} : { allEventsOf }),
+    ...(batch === undefined ? {} : { batch: Object.freeze({ ...batch }) }),
   })
 }
 
@@ -135,9 +157,9 @@ export function waits(order: ConsumerOrder | undefined): boolean {
   return order !== undefined && order !== 'report'
 }
 
-const OPTIONS: readonly string[] = ['events', 'effects', 'order', 'allEvents', 'allEventsOf']
+const OPTIONS: readonly string[] = ['events', 'effects', 'order', 'allEvents', 'allEventsOf', 'batch']
 
-function assertDefinition(name: unknown, options: ConsumerDefinitionOptions): void {
+function assertDefinition(name: unknown, options: AnyOptions): void {
   if (typeof name !== 'string' || !CONSUMER_NAME.test(name))
     throw invalidOption('name', 'have 1 to 64 characters of `A-Z a-z 0-9 _ . -`', name)
   if (!isObject(options)) throw invalidOption('options', 'be an object with `events` and `effects`', options)
@@ -154,10 +176,29 @@ function assertDefinition(name: unknown, options: ConsumerDefinitionOptions): vo
       options.effects,
     )
   assertSelection(options)
+  assertBatch(options)
   assertOrder(options)
 }
 
-function assertSelection({ events = [], allEvents, allEventsOf }: ConsumerDefinitionOptions): void {
+/** Each event's inbox record is one action, and the handler needs at least one more. */
+const MAX_BATCH_EVENTS = TRANSACTION_MAX_ACTIONS - 1
+
+function assertBatch({ batch, effects, order }: AnyOptions): void {
+  if (batch === undefined) return
+  if (!isObject(batch) || Object.keys(batch).some((key) => key !== 'maxEvents'))
+    throw invalidOption('batch', 'have only `maxEvents`, as in `{ maxEvents: 50 }`')
+  if (!isBetween(batch.maxEvents, 2, MAX_BATCH_EVENTS))
+    throw invalidOption('batch.maxEvents', `be a whole number from 2 to ${MAX_BATCH_EVENTS}`, batch.maxEvents)
+  if (effects !== 'transaction')
+    throw invalidOption(
+      'batch',
+      "be absent without `effects: 'transaction'`, because one event's failure would repeat the others' effects. For a bulk API, see docs/batches.md#call-a-bulk-api",
+    )
+  if (order !== undefined)
+    throw invalidOption('order', 'be absent with `batch`: leave out one of them, or define two consumers')
+}
+
+function assertSelection({ events = [], allEvents, allEventsOf }: AnyOptions): void {
   if (allEvents !== undefined && allEvents !== true)
     throw invalidOption('allEvents', 'be `true` or absent', allEvents)
   if (allEventsOf !== undefined && (typeof allEventsOf !== 'string' || allEventsOf === ''))
@@ -195,7 +236,7 @@ function assertSelection({ events = [], allEvents, allEventsOf }: ConsumerDefini
   }
 }
 
-function assertOrder({ order, effects, events = [], allEvents }: ConsumerDefinitionOptions): void {
+function assertOrder({ order, effects, events = [], allEvents }: AnyOptions): void {
   if (order === undefined) return
   if (isObject(order)) {
     if (Object.keys(order).length !== 1 || !isBetween(order.fromVersion, 0, Number.MAX_SAFE_INTEGER))

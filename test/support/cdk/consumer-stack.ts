@@ -5,6 +5,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
 import { type AddConsumerProps, OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
 import {
+  type ConsumerDefinition,
   type ConsumerDefinitionOptions,
   defineConsumer,
 } from '../../../lib/consumer/setup/define-consumer.js'
@@ -36,7 +37,9 @@ export function handlerFunction(
 }
 
 /** The props of `addConsumer`, and in `definition` the options of `defineConsumer` that differ from the fixture's. */
-export type ConsumerStackProps = UntypedProps & { readonly definition?: Partial<ConsumerDefinitionOptions> }
+export type ConsumerStackProps = UntypedProps & {
+  readonly definition?: Partial<Omit<ConsumerDefinitionOptions, 'batch'> & Pick<ConsumerDefinition, 'batch'>>
+}
 
 /** The props of a consumer that has an inbox. */
 export const TRANSACTIONAL = { definition: { effects: 'transaction' } } as const

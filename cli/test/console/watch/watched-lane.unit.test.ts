@@ -328,3 +328,13 @@ describe('writes outside the transaction of the inbox', () => {
     expect(writes('a').slice(99)).toEqual(['+MEMBER#99', '…'])
   })
 })
+
+it('shows every event of a batch as handled, with the writes of their shared transaction', () => {
+  const { begin, write, states, writes } = setUp()
+  const put = (id: string, more = {}) => ({ Put: { TableName: 'table', Item: { id: { S: id }, ...more } } })
+  const records = ['a', 'b'].map((id) => put(`INBOX#Mail#${id}`, { obHandledAt: { S: 'now' } }))
+  begin('a', 'b')
+  write('TransactWriteItems', { TransactItems: [...records, put('TOTAL')] })
+  expect(states()).toEqual(['handled', 'handled'])
+  expect([writes('a'), writes('b')]).toEqual([['+TOTAL'], ['+TOTAL']])
+})

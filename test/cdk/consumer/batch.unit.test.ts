@@ -1,0 +1,85 @@
+import { Duration, type Stack } from 'aws-cdk-lib'
+import { Match } from 'aws-cdk-lib/assertions'
+import { Rule } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
+import type { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { expect, it } from 'vitest'
+import { handlerFunction, setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
+import { warningsOf } from '../../support/cdk/outbox-stack.js'
+
+const BATCH = { definition: { effects: 'transaction', batch: { maxEvents: 50 } } } as const
+const MAPPING = 'AWS::Lambda::EventSourceMapping'
+
+function ownQueue(stack: Stack) {
+  const retentionPeriod = Duration.days(14)
+  const queue = new Queue(stack, 'Dead', { retentionPeriod })
+  const settings = { retentionPeriod, visibilityTimeout: Duration.minutes(2) }
+  const own = new Queue(stack, 'Own', { ...settings, deadLetterQueue: { queue, maxReceiveCount: 250 } })
+  const { eventBus } = stack.node.findChild('Outbox') as TransactionalOutbox
+  const eventPattern = { source: ['orders'], detailType: ['OrderPaid'] }
+  return {
+    queue: own,
+    rule: new Rule(stack, 'Rule', { eventBus, eventPattern, targets: [new SqsQueue(own)] }),
+  }
+}
+
+it.each<[string, (stack: Stack) => object, number, unknown, number]>([
+  ['by default', () => ({}), 50, 1, 2],
+  [
+    "with the user's values",
+    () => ({ batchSize: 200, maxBatchingWindow: Duration.seconds(5), maxConcurrency: 4 }),
+    200,
+    5,
+    4,
+  ],
+  [
+    'without a window, which allows only ten',
+    () => ({ maxBatchingWindow: Duration.seconds(0) }),
+    10,
+    Match.absent(),
+    2,
+  ],
+  ["for the user's queue", ownQueue, 50, 1, 2],
+])('sizes the mapping %s', (_, props, BatchSize, MaximumBatchingWindowInSeconds, MaximumConcurrency) => {
+  const { template, stack } = setUpConsumerStack((scope) => ({ ...BATCH, ...props(scope) }))
+  template().hasResourceProperties(MAPPING, {
+    BatchSize,
+    MaximumBatchingWindowInSeconds,
+    ScalingConfig: { MaximumConcurrency },
+  })
+  expect(warningsOf(stack)).toEqual([])
+})
+
+it("leaves the user's own mapping as it is", () => {
+  const { template } = setUpConsumerStack((stack) => {
+    const [{ queue, rule }, handler] = [ownQueue(stack), handlerFunction(stack)]
+    handler.addEventSource(new SqsEventSource(queue, { batchSize: 7, reportBatchItemFailures: true }))
+    return { ...BATCH, queue, rule, handler }
+  })
+  const absent = Match.absent()
+  template().hasResourceProperties(MAPPING, {
+    BatchSize: 7,
+    MaximumBatchingWindowInSeconds: absent,
+    ScalingConfig: absent,
+  })
+})
+
+it('changes no resource but the mapping, and no right', () => {
+  const [single, batch] = [TRANSACTIONAL, BATCH].map(
+    (props) => setUpConsumerStack(props).template().toJSON()['Resources'],
+  )
+  expect(Object.keys(batch)).toEqual(Object.keys(single))
+  const changed = Object.keys(batch).filter((id) => JSON.stringify(batch[id]) !== JSON.stringify(single[id]))
+  expect(changed.map((id) => batch[id].Type)).toEqual([MAPPING])
+})
+
+it('refuses a FIFO queue, and `batch` among the props', () => {
+  expect(() => setUpConsumerStack({ ...BATCH, fifo: true })).toThrow(
+    /no FIFO queue with `batch`.*standard queue/,
+  )
+  expect(() => setUpConsumerStack({ ...TRANSACTIONAL, batch: { maxEvents: 5 } })).toThrow(
+    /`batch`.*`defineConsumer`/,
+  )
+})

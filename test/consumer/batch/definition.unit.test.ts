@@ -1,0 +1,75 @@
+import { describe, expect, expectTypeOf, it } from 'vitest'
+import {
+  type ConsumerDefinition,
+  type ConsumerHandlers,
+  createConsumer,
+  defineConsumer,
+} from '../../../lib/index.js'
+import { recordConsumer } from '../../../lib/testing/index.js'
+import { orderCancelled, orderPaid, payment } from '../../support/events.js'
+import { defineTotals } from './set-up.js'
+
+const single = defineConsumer('Single', { events: [orderPaid], effects: 'transaction' })
+
+it.each([
+  [{ batch: true }, /`batch` to have only `maxEvents`/],
+  [{ batch: { maxEvents: 5, window: 1 } }, /`batch` to have only `maxEvents`/],
+  [{ batch: {} }, /`batch.maxEvents`.*2 to 99/],
+  [{ batch: { maxEvents: 1 } }, /`batch.maxEvents`.*2 to 99/],
+  [{ batch: { maxEvents: 100 } }, /`batch.maxEvents`.*2 to 99/],
+  [{ batch: { maxEvents: 2.5 } }, /`batch.maxEvents`.*2 to 99/],
+  [{ effects: 'outside' }, /`batch`.*repeat.*call-a-bulk-api/],
+  [{ effects: 'repeatable' }, /`batch`.*call-a-bulk-api/],
+  [{ order: 'report' }, /`order` to be absent with `batch`/],
+])('a definition with %j is refused', (changes, message) => {
+  const options = { events: [orderPaid], effects: 'transaction', batch: { maxEvents: 99 }, ...changes }
+  expect(() => defineConsumer('Totals', options as never)).toThrow(message)
+})
+
+describe('a wrong form neither compiles nor starts:', () => {
+  it('a handler for each type, with `batch`', () => {
+    const handlers = { OrderPaid: () => undefined }
+    // @ts-expect-error
+    expect(() => createConsumer(defineTotals(2), handlers)).toThrow(/one function of `events` and `tx`/)
+  })
+
+  it('one function, without `batch`', () => {
+    // @ts-expect-error
+    expect(() => createConsumer(single, () => undefined)).toThrow(/needs `batch` in the definition/)
+  })
+})
+
+it('`concurrency` is refused', () => {
+  expect(() => createConsumer(defineTotals(2), () => undefined, { concurrency: 5 })).toThrow(
+    /`concurrency`.*`maxConcurrency`/,
+  )
+})
+
+it("`eventType` narrows a batch's events, and a handler of single events does not compile", async () => {
+  const events = [orderPaid, orderCancelled]
+  const both = defineConsumer('Both', { events, effects: 'transaction', batch: { maxEvents: 2 } })
+  const seen: unknown[] = []
+  const handle: ConsumerHandlers<typeof both> = (run, _tx) => {
+    for (const event of run)
+      seen.push(event.eventType === 'OrderPaid' ? event.data.currency : event.data.reason)
+  }
+  const cancelled = orderCancelled.create({ aggregateId: 'b', data: { reason: 'late' } })
+  await recordConsumer(both, () => handle).deliver(payment('a'), cancelled)
+  expect(seen).toEqual(['EUR', 'late'])
+  // @ts-expect-error
+  recordConsumer(both, (_event: { eventId: string }, _tx: unknown) => undefined)
+})
+
+it('a program without `batch` keeps its types, also in a generic function and with untyped options', () => {
+  const wrap = <Definition extends ConsumerDefinition>(
+    definition: Definition,
+    handlers: ConsumerHandlers<Definition>,
+  ) => createConsumer(definition, handlers)
+  expectTypeOf(wrap<typeof single>)
+    .parameter(1)
+    .toHaveProperty('OrderPaid')
+  expectTypeOf(single).toEqualTypeOf<ConsumerDefinition<typeof orderPaid, 'transaction', undefined, false>>()
+  const untyped = defineConsumer('Untyped', Object({ events: [orderPaid], effects: 'transaction' }))
+  expectTypeOf<ConsumerHandlers<typeof untyped>>().not.toBeFunction()
+  expect(untyped).not.toHaveProperty('batch')
+})
