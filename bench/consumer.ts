@@ -12,6 +12,7 @@ const BASELINE = 'a hand-written inbox'
 const HANDLERS: Readonly<Record<string, string>> = {
   createConsumer: 'consumer',
   'createConsumer with order': 'consumer-with-order',
+  'createConsumer with batch': 'batch-consumer',
   [BASELINE]: 'hand-written-inbox',
   Powertools: 'powertools-consumer',
 }

@@ -7,7 +7,7 @@ import { App, Stack } from 'aws-cdk-lib'
 import { AttributeType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import type { SQSBatchResponse } from 'aws-lambda'
 import { LocalCloud } from 'serverless-outbox/local'
-import { TOTAL_KEY } from './handlers/total.js'
+import { MAX_EVENTS, TOTAL_KEY } from './handlers/total.js'
 import { type BenchRun, type Figure, figure } from './shared/benchmark.js'
 import { functionVariables, TABLE_NAME } from './shared/environment.js'
 import type { FunctionProcess } from './shared/function-process.js'
@@ -20,6 +20,8 @@ const HANDLERS: Readonly<Record<string, string>> = {
   'tx.get': 'total-by-get',
   'tx.get with concurrency 1': 'total-by-get-in-turn',
   'own condition': 'total-by-condition',
+  'batch ADD': 'total-by-batch-add',
+  'batch tx.get': 'total-by-batch-get',
 }
 /** How many invocations run at a time. Two is the lowest `maxConcurrency`. */
 const INVOCATIONS = [1, 2, 5]
@@ -65,6 +67,7 @@ async function measureHandler(
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   }
+  const size = name.startsWith('batch') ? MAX_EVENTS : BATCH_MESSAGES
   const invocations = isTiny ? INVOCATIONS.slice(0, 2) : INVOCATIONS
   const functions: FunctionProcess[] = []
   try {
@@ -76,7 +79,9 @@ async function measureHandler(
     const figures: Figure[] = []
     for (const running of invocations.map((count) => functions.slice(0, count))) {
       const label = `${name}, ${running.length} at a time`
-      figures.push(...(await measure(label, cloud, running, isTiny ? running.length : BATCHES)))
+      figures.push(
+        ...(await measure(label, cloud, running, { batches: isTiny ? running.length : BATCHES, size })),
+      )
     }
     return figures
   } finally {
@@ -89,9 +94,9 @@ async function measure(
   label: string,
   cloud: LocalCloud,
   functions: readonly FunctionProcess[],
-  batches: number,
+  { batches, size }: { readonly batches: number; readonly size: number },
 ): Promise<Figure[]> {
-  const waiting = Array.from({ length: batches }, () => orderBatch())
+  const waiting = Array.from({ length: batches }, () => orderBatch(size))
   const before = await readTotal(cloud)
   let transactions = 0
   let failed = 0
@@ -112,7 +117,7 @@ async function measure(
   const seconds = (performance.now() - start) / 1_000
   const effects = (await readTotal(cloud)) - before
   stopCounting()
-  const events = batches * BATCH_MESSAGES
+  const events = batches * size
   if (effects !== events - failed)
     throw new Error(`${label}: ${events - failed} events had ${effects} effects`)
   return [

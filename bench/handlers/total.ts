@@ -7,3 +7,6 @@ export const ADD_ONE = {
   UpdateExpression: 'ADD n :one',
   ExpressionAttributeValues: { ':one': 1 },
 }
+
+/** The events in one run of the batch handlers. */
+export const MAX_EVENTS = 50
