@@ -34,6 +34,7 @@ it.each([
       'consumer',
       'event-runner',
       'setup/',
+      'batch/',
       'settle/',
       'consumer-report',
       'rate-limit/',
