@@ -86,6 +86,15 @@ export class Batches {
     )
   }
 
+  isGathering(invocation: Invocation): boolean {
+    return this.#gatherings.has(invocation)
+  }
+
+  /** Runs the calls that follow a message's failure. The other messages don't wait for them. */
+  settle<Result>(invocation: Invocation, work: () => Promise<Result>): Promise<Result> {
+    return this.#gatherings.get(invocation)?.whileAbsent(work) ?? work()
+  }
+
   /** Outside `gather`, the event runs alone. @throws what the handler or its commit has thrown for this event */
   handle(event: ReadyEvent, invocation: Invocation): Promise<Handled> {
     const cause = { ...event.cause, span: this.#tracing?.traceparent() }
@@ -117,9 +126,12 @@ export class Batches {
       for (const { resolve } of pending) resolve({ kind: 'handled' })
       return pending.length
     } catch (error) {
-      if (pending.length > 1 && !isOutOfTime(pending) && canBlameOneEvent(error))
+      const isShared = pending.length > 1
+      const aborted = pending.find(({ signal }) => signal.aborted)?.signal
+      if (isShared && aborted === undefined && canBlameOneEvent(error))
         return this.#split(pending, error, onHiddenError)
-      for (const { reject } of pending) reject(error)
+      // Without time for a split, a handler's `PermanentError` must not count for all of these events.
+      for (const { reject } of pending) reject(isShared && aborted ? aborted.reason : error)
       return 0
     }
   }
@@ -169,15 +181,11 @@ export class Batches {
     const onLate = (error: OutboxError): void => {
       for (const member of members) member.onLate(error)
     }
-    watchLateWrites(tx, { event: metadata, onLate })
+    watchLateWrites(tx, { event: members.length === 1 ? metadata : undefined, onLate })
     const events = members.map(({ build }) => build())
     const run = { signal, isLastTry: members.every(({ isLastTry }) => isLastTry) }
     warnOfReturnedEvents(await observeUserCode('handler', run, () => this.#settings.handler(events, tx)), tx)
   }
-}
-
-function isOutOfTime(members: readonly Member[]): boolean {
-  return members.some(({ signal }) => signal.aborted)
 }
 
 /** A run can go on after its messages were given back, even in a later invocation. */

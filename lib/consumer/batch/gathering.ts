@@ -26,6 +26,14 @@ export class Gathering<Member> {
     this.#passOnIfComplete()
   }
 
+  /** The worker leaves for the time of this work. */
+  whileAbsent<Result>(work: () => Promise<Result>): Promise<Result> {
+    this.leave()
+    return work().finally(() => {
+      this.#workers += 1
+    })
+  }
+
   #passOnIfComplete(): void {
     if (this.#waiting.length > 0 && this.#waiting.length >= this.#workers)
       this.#onComplete(this.#waiting.splice(0))

@@ -29,7 +29,8 @@ export function nextRunSize(
 }
 
 /** The SDK's names for throttling, and the inbox's own. */
-const THROTTLED = /Throttl|ProvisionedThroughputExceeded|RequestLimitExceeded|UnprocessedKeys/
+const THROTTLED =
+  /^((Request)?Throttl(ed|ing)|ProvisionedThroughputExceeded|RequestLimitExceeded|SlowDown|UnprocessedKeys)(Exception)?$/
 
 /** Whether one event can have caused this error. If an item or a service is busy, more calls would only make it busier. */
 export function canBlameOneEvent(error: unknown): boolean {
@@ -37,6 +38,11 @@ export function canBlameOneEvent(error: unknown): boolean {
   if (isPermanent(error) || isRetryLater(error)) return true
   if (isOutboxError(error, 'CONFLICT') || isRetryable(error) || mayHaveCommitted(error)) return false
   const { name, $metadata: call } = Object(error)
-  // The SDK retries only temporary errors, such as a lost connection.
-  return !(THROTTLED.test(name) || call?.httpStatusCode >= 500 || call?.attempts > 1)
+  const hasNoAnswer = call?.httpStatusCode === undefined && call?.attempts > 1
+  return !(
+    THROTTLED.test(String(name)) ||
+    call?.httpStatusCode === 429 ||
+    call?.httpStatusCode >= 500 ||
+    hasNoAnswer
+  )
 }

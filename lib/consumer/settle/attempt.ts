@@ -6,7 +6,7 @@ import { describeTry, type RetryState, type Try } from '../message/retry-schedul
 import type { ConsumedEvent } from '../message/subscription.js'
 
 export interface Failure {
-  /** `refused`: no handler can take the message. `notStarted`: there was too little time left, or no turn. */
+  /** `refused`: no handler can take the message. `notStarted`: there was too little time left, no turn, or no run of its own. */
   readonly kind: 'refused' | 'notStarted' | 'failed'
   readonly error: unknown
   readonly event?: ConsumedEvent

@@ -1,5 +1,7 @@
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, it, vi } from 'vitest'
+import { Retries } from '../../../lib/consumer/settle/retries.js'
 import { deliveryOf, OutboxError, PermanentError, RetryLaterError } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { payment } from '../../support/events.js'
@@ -48,6 +50,16 @@ describe('a batch', () => {
     expect([runs, deadLetters.length]).toEqual([['ab'], 1])
   })
 
+  it('does not wait while SQS is slow to take the dead letter of such a message', async () => {
+    const { handler, runs } = setUp()
+    vi.spyOn(Retries.prototype, 'fail').mockImplementationOnce(async () => {
+      await vi.waitUntil(() => runs.length > 0)
+      return 'dead'
+    })
+    const bodies = payments('ab').map((event) => eventBridgeEvent(event))
+    expect(await handler(sqsEvent(['no JSON', ...bodies]))).toEqual(failures())
+  })
+
   it('gives each event its own delivery, and gives each run the events as they were published', async () => {
     const seen: unknown[] = []
     const { handler } = setUp((events) => {
@@ -93,6 +105,28 @@ describe('a failed run', () => {
     expect(errors).toEqual({ b: error })
   })
 
+  it.each([
+    ['has a name like throttling', { name: 'TenantThrottledError' }],
+    ["is a service's answer to the SDK's second try", { $metadata: { httpStatusCode: 404, attempts: 2 } }],
+  ])("is split if one event's error only %s", async (_, members) => {
+    const { handler } = setUp(failFor('b', Object.assign(new Error('Own'), members)))
+    expect(await handler(batchOf(payments('abcd')))).toEqual(failures(1))
+  })
+
+  it('makes no dead letter of an event that has waited too long, until that event has run alone', async () => {
+    const lastTries = new Set<unknown>()
+    const { handler, runs, deadLetters } = setUp((events, tx) => {
+      for (const event of events) lastTries.add(deliveryOf(event).isLastTry)
+      failFor('b', canceled('ThrottlingError'))(events, tx)
+    })
+    const bodies = payments('abc').map((event) => eventBridgeEvent(event))
+    const sentAt = new Date(Date.now() - 8 * 86_400_000)
+    expect(await handler(sqsEvent(bodies, { sentAt }))).toEqual(failures(0, 1, 2))
+    expect([runs, deadLetters, [...lastTries]]).toEqual([['abc'], [], [false]])
+    await handler(sqsEvent(bodies, { sentAt, attempt: 2 }))
+    expect([runs.slice(1), deadLetters.length]).toEqual([['a', 'b', 'c'], 1])
+  })
+
   it('is not split again if its other events were duplicates', async () => {
     const { deliver, runs } = setUp(failFor('b', new Error('Poison')))
     const events = payments('ab')
@@ -112,6 +146,8 @@ describe('a failed run', () => {
 
   it.each([
     ['throttling', named('ThrottlingException', { $metadata: { httpStatusCode: 400 } })],
+    ["another service's throttling", named('ThrottledException')],
+    ['too many requests', named('TooManyRequestsException', { $metadata: { httpStatusCode: 429 } })],
     ['a server error', named('InternalServerError', { $metadata: { httpStatusCode: 500 } })],
     ['a lost connection', named('Error', { $metadata: { attempts: 3 } })],
     ['a throttled read', canceled('ThrottlingError')],
@@ -137,6 +173,22 @@ describe('a failed run', () => {
       failNext(canceled('None', 'None', { Code: 'ConditionalCheckFailed', Item: {} }))
     expect(await handler(batchOf(payments('ab')))).toEqual(failures(0, 1))
     expect(sizes).toEqual([2, 2, 2])
+  })
+
+  it('makes no dead letter if its handler answers the end of the time with a `PermanentError`', async () => {
+    const { handler, deadLetters } = setUp(async ([first]) => {
+      if (first) await once(deliveryOf(first).signal, 'abort')
+      throw new PermanentError('Aborted')
+    })
+    const response = await handler(batchOf(payments('abcd')), { getRemainingTimeInMillis: () => 600 })
+    expect([response, deadLetters]).toEqual([failures(0, 1, 2, 3), []])
+  })
+
+  it('makes a dead letter at once of an old event that throws a `PermanentError` alone', async () => {
+    const { handler, deadLetters } = setUp(failFor('b', new PermanentError('Bad')))
+    const bodies = payments('abc').map((event) => eventBridgeEvent(event))
+    await handler(sqsEvent(bodies, { sentAt: new Date(Date.now() - 8 * 86_400_000) }))
+    expect(deadLetters).toHaveLength(1)
   })
 
   it('starts no further run once the time is up', async () => {
