@@ -21,10 +21,13 @@ export function findCause(
   const cause = [running ?? []].flat().find(({ eventId }) => eventId === causeId)
   if (cause !== undefined) return cause
   const { eventId, eventType } = event
+  const fix =
+    running === undefined
+      ? 'but no handler is running. Leave it out, or in a test, call the handler through `recordConsumer`'
+      : `got ${causeId === undefined ? 'none' : 'another one'}. Pass that event to \`create\`, or \`cause: null\` to start a new flow`
   throw new OutboxError(
     'INVALID_EVENT',
-    `Expected \`cause\` of event \`${eventType}\` to be an event that this run of the handler has received, got ` +
-      `${causeId === undefined ? 'none' : 'another one'}. Pass that event to \`create\`, or \`cause: null\` to start a new flow`,
+    `Expected \`cause\` of event \`${eventType}\` to be an event that this run of the handler has received, ${fix}`,
     { path: `events[${index}].cause`, eventId, eventType },
   )
 }

@@ -115,7 +115,7 @@ describe('`create`', () => {
       'an unknown member',
       { agregateVersion: 3 },
       'agregateVersion',
-      'be one of the members aggregateId, aggregateVersion, availableAt, causationId, context, correlationId, data, traceparent, got `agregateVersion` (string)',
+      'be one of the members aggregateId, aggregateVersion, availableAt, causationId, cause, context, correlationId, data, traceparent, got `agregateVersion` (string)',
     ],
     ['no aggregate id', { aggregateId: undefined }, 'aggregateId', `${notEmpty}, got \`undefined\``],
     ['an empty aggregate id', { aggregateId: '' }, 'aggregateId', `${notEmpty}, got \`\` (string)`],

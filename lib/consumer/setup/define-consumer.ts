@@ -48,7 +48,10 @@ export interface ConsumerDefinition<
   /** The aggregate type that limits those other types. */
   readonly allEventsOf?: string
   /** Only set if one function handles several events in one transaction. */
-  readonly batch?: { readonly maxEvents: number }
+  readonly batch?: {
+    /** The most events in one transaction. */
+    readonly maxEvents: number
+  }
 }
 
 /** The second argument of `defineConsumer`. Its type parameters are inferred. */

@@ -19,10 +19,10 @@ function ownQueue(stack: Stack) {
   const own = new Queue(stack, 'Own', { ...settings, deadLetterQueue: { queue, maxReceiveCount: 250 } })
   const { eventBus } = stack.node.findChild('Outbox') as TransactionalOutbox
   const eventPattern = { source: ['orders'], detailType: ['OrderPaid'] }
-  return {
-    queue: own,
-    rule: new Rule(stack, 'Rule', { eventBus, eventPattern, targets: [new SqsQueue(own)] }),
-  }
+  const targets = [
+    new SqsQueue(own, { deadLetterQueue: new Queue(stack, 'Undelivered', { retentionPeriod }) }),
+  ]
+  return { queue: own, rule: new Rule(stack, 'Rule', { eventBus, eventPattern, targets }) }
 }
 
 it.each<[string, (stack: Stack) => object, number, unknown, number]>([

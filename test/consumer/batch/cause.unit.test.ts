@@ -10,7 +10,7 @@ import { openTelemetry } from '../../../lib/opentelemetry/index.js'
 import { type RecordDefinitionOptions, recordConsumer, recordOutbox } from '../../../lib/testing/index.js'
 import { orderPaid, thingHappened } from '../../support/events.js'
 import { startSdk } from '../../support/opentelemetry.js'
-import { defineTotals, type Handler, payments } from './set-up.js'
+import { defineTotals, payments } from './set-up.js'
 
 type Cause = Pick<ConsumedEvent, 'eventId'> | null | undefined
 
@@ -32,8 +32,11 @@ async function writeOrders() {
 }
 
 function recordBatch(causeOf: (event: ConsumedEvent) => Cause, options?: RecordDefinitionOptions) {
-  const handle: Handler = (events, tx) => tx.publish(...events.map((event) => answer(causeOf(event))))
-  return recordConsumer(defineTotals(8), () => handle, options)
+  return recordConsumer(
+    defineTotals(8),
+    (events, tx) => tx.publish(...events.map((event) => answer(causeOf(event)))),
+    options,
+  )
 }
 
 function recordSingle(causeOf: (event: ConsumedEvent) => Cause, options?: RecordDefinitionOptions) {
@@ -114,7 +117,9 @@ it('a batch handler must name a cause, even in a batch of one', async () => {
 
 it('a writer outside a handler can name no cause', async () => {
   const { outbox } = recordOutbox()
-  await expect(outbox.transact((tx) => tx.publish(answer(payments('a')[0])))).rejects.toThrow('`cause`')
+  await expect(outbox.transact((tx) => tx.publish(answer(payments('a')[0])))).rejects.toThrow(
+    /`cause`.*no handler is running/,
+  )
 })
 
 it.each(['an ID', {}, 7])('`create` refuses the cause %j', (cause) => {

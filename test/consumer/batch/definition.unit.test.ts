@@ -39,6 +39,14 @@ describe('a wrong form neither compiles nor starts:', () => {
   })
 })
 
+it.each([
+  ['throws', (events: unknown[]) => events.map(String)],
+  ['rejects', async (events: unknown[]) => events.map(String)],
+  ['does nothing', () => undefined],
+])('`recordConsumer` names the fix for a batch handler without `tx` that %s', (_, handler) => {
+  expect(() => recordConsumer(defineTotals(2), handler)).toThrow('write `(events, _tx)`')
+})
+
 it('`concurrency` is refused', () => {
   expect(() => createConsumer(defineTotals(2), () => undefined, { concurrency: 5 })).toThrow(
     /`concurrency`.*`maxConcurrency`/,
