@@ -1,6 +1,7 @@
 import { setImmediate as turn } from 'node:timers/promises'
 import type { DynamoDBRecord } from 'aws-lambda'
 import type { Outbox } from 'serverless-outbox'
+import { recordOutbox } from 'serverless-outbox/testing'
 import { expect, it, vi } from 'vitest'
 import { eventsOf } from '../../examples/recipes/stream-function/events.js'
 import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
@@ -16,15 +17,15 @@ function change(item: string, number: number): DynamoDBRecord {
 function setUp(failing?: string) {
   const state = { running: 0, mostRunning: 0, committed: [] as string[] }
   async function transact(_work: unknown, { idempotency }: { idempotency: { key: string } }) {
-    const id = idempotency.key.replace('stream:', '')
-    if (id === failing) throw new Error('Throttled')
+    const id = idempotency.key.replace('orders:', '')
+    if (id === failing) throw new SyntaxError('"ada@example.com" is not valid JSON')
     state.mostRunning = Math.max(state.mostRunning, ++state.running)
     for (let turns = id.endsWith('/1') ? 5 : 1; turns > 0; turns--) await turn()
     state.running--
     state.committed.push(id)
   }
   const publish = (records: DynamoDBRecord[]) =>
-    publishRecords({ transact } as unknown as Outbox, records, eventsOf)
+    publishRecords(records, { outbox: { transact } as unknown as Outbox, name: 'orders', eventsOf })
   return { state, publish }
 }
 
@@ -44,7 +45,18 @@ it("stops at an item's failed record, and fails the batch once the other items a
   const { state, publish } = setUp('a/1')
   await expect(publish([change('a', 1), change('a', 2), change('b', 1), change('b', 2)])).rejects.toThrow()
   expect(state.committed).toEqual(['b/1', 'b/2'])
-  expect(log).toHaveBeenCalledExactlyOnceWith('Could not publish the record a/1', expect.any(Error))
+  expect(log).toHaveBeenCalledExactlyOnceWith(
+    'Could not publish the record a/1: SyntaxError',
+    expect.arrayContaining([expect.stringContaining('transact')]),
+  )
+  expect(String(log.mock.calls)).not.toContain('ada@')
+})
+
+it('publishes a record once for each function that reads it, although they share an outbox', async () => {
+  const { outbox, events } = recordOutbox()
+  for (const name of ['orders', 'invoices', 'orders'])
+    await publishRecords([change('a', 1)], { outbox, name, eventsOf })
+  expect(events).toHaveLength(2)
 })
 
 it("refuses an enrichment's output without an eventID, whose records would all share one key", async () => {

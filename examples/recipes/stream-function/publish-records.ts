@@ -1,22 +1,27 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import pMap from 'p-map'
-import type { Outbox, OutboxEvent } from 'serverless-outbox'
+import { isOutboxError, type Outbox, type OutboxEvent } from 'serverless-outbox'
+
+interface Publisher {
+  readonly outbox: Outbox
+  /** Every reader of a stream gets the same `eventID`, so each function needs its own name. Never change it. */
+  readonly name: string
+  readonly eventsOf: (record: DynamoDBRecord) => OutboxEvent[] | Promise<OutboxEvent[]>
+}
 
 export async function publishRecords(
-  outbox: Outbox,
   records: DynamoDBRecord[],
-  eventsOf: (record: DynamoDBRecord) => OutboxEvent[] | Promise<OutboxEvent[]>,
+  { outbox, name, eventsOf }: Publisher,
 ): Promise<void> {
   async function publishInOrder(changes: DynamoDBRecord[]): Promise<void> {
     for (const record of changes) {
       // The key outlasts the stream, which keeps a record for a day.
-      const idempotency = { key: `stream:${record.eventID}`, input: null, ttlSeconds: 2 * 86_400 }
+      const idempotency = { key: `${name}:${record.eventID}`, input: null, ttlSeconds: 2 * 86_400 }
       try {
         const events = await eventsOf(record)
         if (events.length > 0) await outbox.transact((tx) => tx.publish(...events), { idempotency })
       } catch (error) {
-        console.error(`Could not publish the record ${record.eventID}`, error)
-        throw error
+        throw logFailure(record, error)
       }
     }
   }
@@ -31,4 +36,12 @@ function groupByItem(records: DynamoDBRecord[]): Iterable<DynamoDBRecord[]> {
     groups.set(item, [...(groups.get(item) ?? []), record])
   }
   return groups.values()
+}
+
+/** An error's message can quote the item, so the log only gets its code and its stack's frames. */
+function logFailure({ eventID }: DynamoDBRecord, error: unknown): Error {
+  const { name, stack } = Object(error)
+  const message = `Could not publish the record ${eventID}: ${isOutboxError(error) ? error.code : name}`
+  console.error(message, String(stack).match(/^ {4}at .*/gm))
+  return new Error(message)
 }

@@ -41,12 +41,18 @@ const CODES = {
   recipe: async (input: DynamoDBStreamEvent) =>
     (await import('../../../examples/recipes/stream-function/handler.js')).handler(input),
   skipping: ({ Records }: DynamoDBStreamEvent) =>
-    publishRecords(outbox, Records, (record) => (isPublished(record) ? [] : eventsOf(record))),
+    publishRecords(Records, {
+      outbox,
+      name: 'order-changes',
+      eventsOf: (record) => (isPublished(record) ? [] : eventsOf(record)),
+    }),
   /** Gets past a record whose event is too large. */
   corrected: ({ Records }: DynamoDBStreamEvent) =>
-    publishRecords(outbox, Records, (record) =>
-      record.eventID === process.env['SKIPPED'] ? [] : eventsOf(record),
-    ),
+    publishRecords(Records, {
+      outbox,
+      name: 'order-changes',
+      eventsOf: (record) => (record.eventID === process.env['SKIPPED'] ? [] : eventsOf(record)),
+    }),
   /** Stands in for a Pipe whose target is a function. */
   pipe: async ({ Records }: DynamoDBStreamEvent) => {
     const { FunctionError } = await new Lambda().invoke({ FunctionName, Payload: JSON.stringify(Records) })
