@@ -1,5 +1,5 @@
-import { CfnResource } from 'aws-cdk-lib'
-import { CfnGlobalTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
+import { CfnResource, Resource } from 'aws-cdk-lib'
+import { CfnGlobalTable, CfnTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import type { IConstruct } from 'constructs'
@@ -22,7 +22,7 @@ export function streamReaderWarnings(outbox: IConstruct, table: ITable, streamAr
 export function noteSharedStream(scope: IConstruct, table: ITable, streamArn?: string): void {
   scope.node.addValidation({
     validate: () => {
-      for (const reader of findReaders(scope, [streamArn, table.tableStreamArn])) {
+      for (const reader of findReaders(scope, [streamArn, ...findStreams(table)])) {
         const filters = finalProperty(reader, 'filterCriteria.filters')
         if (filtersByItem(filters ?? finalProperty(reader, 'sourceParameters.filterCriteria.filters')))
           continue
@@ -32,6 +32,27 @@ export function noteSharedStream(scope: IConstruct, table: ITable, streamArn?: s
       return []
     },
   })
+}
+
+/** An inbox needs no stream, so its table is often imported without one. Another construct of that table may have it. */
+function findStreams(table: ITable): (string | undefined)[] {
+  const isThisTable = (other: ITable): boolean =>
+    other.tableArn === table.tableArn ||
+    (namesOf(other).some((name) => namesOf(table).includes(name)) &&
+      other.env.account === table.env.account &&
+      other.env.region === table.env.region)
+  const withStreams = table.node.root.node.findAll().filter(isTableWithStream)
+  return [table, ...withStreams.filter(isThisTable)].map(({ tableStreamArn }) => tableStreamArn)
+}
+
+function isTableWithStream(construct: IConstruct): construct is ITable {
+  return Resource.isResource(construct) && 'tableStreamArn' in construct
+}
+
+/** `tableName` is a token, even if the app has given the table a name. */
+function namesOf(table: ITable): string[] {
+  const given = (resourceOf(table, CfnTable) ?? resourceOf(table, CfnGlobalTable))?.tableName
+  return [table.tableName, given ?? table.tableName]
 }
 
 function findReaders({ node }: IConstruct, streamArns: readonly (string | undefined)[]): IConstruct[] {

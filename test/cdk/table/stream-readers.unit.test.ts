@@ -21,6 +21,7 @@ import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
 import { defineConsumer } from 'serverless-outbox'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { thingHappened } from '../../support/events.js'
 
@@ -173,5 +174,37 @@ describe('a reader that gets our items', () => {
     expect(notesOf(stack)).toEqual([
       expect.stringMatching(/^'Shop\/Reader' reads the stream of 'Shop\/Orders'/),
     ])
+  })
+
+  it.each<[string, (stack: Stack, real: ITable) => ITable, number]>([
+    [
+      'is named if an inbox imports its table by name',
+      (stack) => Table.fromTableName(stack, 'Inbox', 'orders'),
+      1,
+    ],
+    [
+      "is named if an inbox imports its table by the name's token",
+      (stack, real) => Table.fromTableName(stack, 'Inbox', real.tableName),
+      1,
+    ],
+    [
+      'is named if an inbox imports its table by ARN',
+      (stack, real) => Table.fromTableArn(stack, 'Inbox', real.tableArn),
+      1,
+    ],
+    [
+      'is not named if an inbox imports another table',
+      (stack) => Table.fromTableName(stack, 'Inbox', 'other'),
+      0,
+    ],
+  ])('%s', (_, importTable, count) => {
+    const { stack, outbox } = setUpOutboxStack({}, ENV)
+    const real = table(stack, { ...ON_DEMAND, tableName: 'orders' })
+    outbox.addConsumer(defineConsumer('Totals', { events: [thingHappened], effects: 'transaction' }), {
+      handler: handlerFunction(stack),
+      inbox: { table: importTable(stack, real), tableHas: { timeToLive: true } },
+    })
+    READERS.pipe(stack, real.tableStreamArn ?? '')
+    expect(notesOf(stack)).toHaveLength(count)
   })
 })
