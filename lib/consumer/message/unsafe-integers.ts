@@ -2,24 +2,24 @@
 
 import { isObject } from '../../util/guards.js'
 
-/** The keys of a record can be data, such as addresses or IDs. So only a key that looks like a field's name is logged. */
 const FIELD_NAME: RegExp = /^[A-Za-z_-]{1,40}\d{0,2}$/
-const MAX_PATH_CHARACTERS: number = 200
 
-/** Returns the path of one integer beyond the safe range, such as `data.lines[].id`. The path is safe to log. */
+/**
+ * Returns a field that holds an integer beyond the safe range, such as `data.lines`. Keys can be data, such as addresses or
+ * names. So for the log, it only has the first key, and only if that looks like a field's name.
+ */
 export function findUnsafeInteger(data: object): string | undefined {
-  // The loop also visits the entries that it adds, so deep data cannot overflow the stack.
-  const paths = new Map<object, string>([[data, 'data']])
-  for (const [parent, path] of paths)
-    for (const [key, value] of Object.entries(parent)) {
-      if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER)
-        return (path + nameStep(parent, key)).slice(0, MAX_PATH_CHARACTERS)
-      if (isObject(value)) paths.set(value, path + nameStep(parent, key))
-    }
-  return undefined
+  const [key] = Object.entries(data).find(([, value]) => hasUnsafeInteger(value)) ?? []
+  if (key === undefined) return undefined
+  return FIELD_NAME.test(key) ? `data.${key}` : 'data.*'
 }
 
-function nameStep(parent: object, key: string): string {
-  if (Array.isArray(parent)) return '[]'
-  return FIELD_NAME.test(key) ? `.${key}` : '.*'
+function hasUnsafeInteger(field: unknown): boolean {
+  // The loop also visits the values that it adds, so deep data cannot overflow the stack.
+  const values = [field]
+  for (const value of values) {
+    if (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER) return true
+    if (isObject(value)) for (const inner of Object.values(value)) values.push(inner)
+  }
+  return false
 }

@@ -62,15 +62,11 @@ it('warns of an event that EventBridge has sent without a queue', async () => {
 it.each([
   ['a negative integer', `"n":-${BIG}`, 'data.n'],
   ['the first unsafe integer', '"line2":9007199254740992', 'data.line2'],
-  ['a field in a list', `"lines":[null,{"item_id":${BIG}}]`, 'data.lines[].item_id'],
-  ['a field under an address, without that key', `"by":{"ada@example.com":{"n":${BIG}}}`, 'data.by.*.n'],
-  ['a field under an ID, without that key', `"by":{"DE8937040044":${BIG}}`, 'data.by.*'],
-  ['a field with a long name, without that name', `"${'x'.repeat(10_000)}":${BIG}`, 'data.*'],
-  [
-    'a deep field, in 200 characters',
-    `${'"a":{'.repeat(300)}"n":${BIG}${'}'.repeat(300)}`,
-    `data${'.a'.repeat(98)}`,
-  ],
+  ['the field of a list', `"lines":[null,{"item_id":${BIG}}]`, 'data.lines'],
+  ["the field of a record, without a user's name", `"balances":{"ada":${BIG}}`, 'data.balances'],
+  ['the field of deep data', `${'"a":{'.repeat(300)}"n":${BIG}${'}'.repeat(300)}`, 'data.a'],
+  ['no key that is an address', `"ada@example.com":${BIG}`, 'data.*'],
+  ['no key that is long', `"${'x'.repeat(10_000)}":${BIG}`, 'data.*'],
 ])('names %s', async (_, fields, field) => {
   await setUp().deliver(plainEvent(fields))
   expect(warnings()).toEqual([{ eventType: 'Paid', field }])
