@@ -7,6 +7,7 @@ import type { ApiCall } from '../core/service.js'
 import type { ConsumedCapacity, RecordedCall, SpyLog } from '../core/spy-log.js'
 import type { Activity, HeldCalls } from '../time/activity.js'
 import type { Clock } from '../time/clock.js'
+import { getTestTime } from '../time/test-time.js'
 import type { AccessKeys } from './access-keys.js'
 import { type Backend, unknownOperation } from './backend.js'
 import { type CallCapacity, takeConsumedCapacity } from './call-capacity.js'
@@ -285,8 +286,8 @@ function send(outgoing: ServerResponse, response: GatewayResponse, method: strin
   outgoing.writeHead(response.statusCode, {
     'x-amzn-requestid': randomUUID(),
     ...response.headers,
-    // The same as Node's own header, but it follows a test's time.
-    date: new Date().toUTCString(),
+    // An SDK that sees another time than its own in `date` retries every error.
+    ...(getTestTime() && { date: new Date().toUTCString() }),
     // A HEAD response keeps its own content length, which describes a body that it does not carry.
     ...(method === 'HEAD' ? {} : { 'content-length': String(response.body.length) }),
   })

@@ -3,10 +3,13 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished, vi } from 'vitest'
+import { Activity } from '../../../local/cloud/time/activity.js'
+import { getTestTime, isPaused } from '../../../local/cloud/time/test-time.js'
 import { START, useRealTime } from './test-time.js'
 
 /** It computes for longer than its timeout, as on a slow machine. It has a timer that is due meanwhile. */
-const SLOW = `exports.handler = async () => {
+const SLOW = `exports.handler = async ({ wait }) => {
+  if (wait) await new Promise((resolve) => setTimeout(resolve, wait))
   const [began, end] = [Date.now(), performance.now() + 1500]
   let hasFired = false
   setTimeout(() => { hasFired = true }, 500)
@@ -33,6 +36,20 @@ it('no time passes for a function while it is busy', async () => {
   const cloud = await setUp()
   const result = await cloud.invoke('Shop/Slow', {})
   expect(result).toMatchObject({ kind: 'success', payload: { took: 0, hasFired: false } })
+})
+
+it('the time stands still again when a function goes on after a timer', async () => {
+  const cloud = await setUp()
+  expect(await cloud.invoke('Shop/Slow', { wait: 20 })).toMatchObject({ kind: 'success' })
+})
+
+it('work that outlasts its cloud does not keep the time still', () => {
+  const activity = new Activity(getTestTime())
+  onTestFinished(activity.begin('an interceptor'))
+  expect(isPaused(getTestTime()?.shared)).toBe(true)
+  activity.releaseTestTime()
+  activity.begin('a late call')()
+  expect(isPaused(getTestTime()?.shared)).toBe(false)
 })
 
 it("the time runs while the cloud is idle, and the test's `Date` has it", async () => {

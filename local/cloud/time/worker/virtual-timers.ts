@@ -21,11 +21,14 @@ const TEST_TIME: Float64Array | undefined = getSharedTestTime()
  */
 export class VirtualTimers {
   readonly #now: () => number
+  readonly #onWake: () => void
   readonly #pending = new Map<number, VirtualTimeout>()
   #stopsAtEveryTimer = 0
 
-  constructor(now: () => number) {
+  /** @param onWake is called when a timer fires under a test's time, which must then stand still again */
+  constructor(now: () => number, onWake: () => void) {
     this.#now = now
+    this.#onWake = onWake
   }
 
   /** The due time of the earliest timer that the clock must stop at. Undefined if there is none. */
@@ -81,6 +84,7 @@ export class VirtualTimers {
       real: REAL,
       now: this.#now,
       pending: this.#pending,
+      onWake: this.#onWake,
     })
     timer.arm()
     return timer
@@ -170,6 +174,7 @@ interface TimerEnvironment {
   /** Milliseconds since the epoch, in the local cloud's time. */
   readonly now: () => number
   readonly pending: Map<number, VirtualTimeout>
+  readonly onWake: () => void
 }
 
 /** Node's longest delay. A timer with a longer one fires after a millisecond. */
@@ -273,6 +278,7 @@ class VirtualTimeout {
       this.arm()
       return
     }
+    if (TEST_TIME !== undefined) this.#environment.onWake()
     if (this.#repeats) this.refresh()
     else this.close()
     this.#context.runInAsyncScope(this.#callback)

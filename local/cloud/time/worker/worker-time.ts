@@ -25,11 +25,12 @@ export class WorkerTime {
   /**
    * @param offset shared with the main thread, see `installVirtualDate`
    * @param heldCalls one shared Int32: the number of open connections that get no response until time passes
+   * @param onWake see `VirtualTimers`
    */
-  constructor(offset: SharedArrayBuffer, heldCalls: SharedArrayBuffer) {
+  constructor(offset: SharedArrayBuffer, heldCalls: SharedArrayBuffer, onWake: () => void) {
     this.#heldCalls = new Int32Array(heldCalls)
     installVirtualDate(new Float64Array(offset))
-    this.#timers = new VirtualTimers(() => Date.now())
+    this.#timers = new VirtualTimers(() => Date.now(), onWake)
     this.#timers.install()
     this.#threadPool.install()
     const testTime = getSharedTestTime()

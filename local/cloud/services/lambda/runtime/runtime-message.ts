@@ -87,6 +87,7 @@ export type RuntimeMessage =
   /** The text continues a sentence that begins with the function's name. Only an `OutboxWarning` has a code. */
   | { readonly kind: 'warning'; readonly text: string; readonly code: string | undefined }
   | { readonly kind: 'idle'; readonly id: number; readonly due?: number }
+  | { readonly kind: 'woken' }
   | { readonly kind: 'response'; readonly requestId: string; readonly payload: string }
   | { readonly kind: 'error'; readonly requestId: string; readonly error: ErrorReport }
   /** An uncaught exception or unhandled rejection, which ends the process. */
