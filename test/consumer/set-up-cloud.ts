@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
-import type { Stack } from 'aws-cdk-lib'
+import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
@@ -32,6 +32,8 @@ export function historyFunction(
     handler: 'index.handler',
     environment,
     runtime: Runtime.NODEJS_24_X,
+    // The tests' waits count on the visibility timeout that follows from this.
+    timeout: Duration.minutes(1),
   })
 }
 

@@ -138,7 +138,7 @@ describe('the payment and subscription recipes', () => {
     expect(plans).toMatchObject(subscribers.map((id) => ({ id, period: 1, declines: 0 })))
   })
 
-  it('save a charge whose response was lost, although its retry waits five hours for a turn', async () => {
+  it('save a charge whose response was lost, although its retry waits five hours in its queue', async () => {
     const limit = limitProvider('charges')
     const lost = provider.fail('charges', { takesEffect: true })
     await callWriters(await prepareRenewal('late'))

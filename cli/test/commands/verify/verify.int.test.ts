@@ -354,6 +354,7 @@ describe('across deployments', () => {
       await vi.waitFor(async () => expect(await effects('Mail', 'p')).toEqual([1, 2]), 60_000)
     }
     await cloud.deploy(next, { onChange: () => (during ??= write()) })
+    await cloud.clock.advance('2s')
     const result = await verify(['--resend'])
     expect(result).toMatchObject({ code: 0, complete: false, resent: [] })
     expect(countsIn(result)).toMatchObject({

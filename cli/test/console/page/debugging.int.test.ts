@@ -14,11 +14,14 @@ import { DAY } from '../../../../local/cloud/time/clock.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { registerRunningCloud } from '../../../commands/running-cloud.js'
 import type { ConsoleState } from '../../../console/console-state.js'
 import { startConsole } from '../../../console/start-console.js'
 import { setUpTwoServices } from './set-up-two-services.js'
 import { approved, created, overdue } from './two-services.js'
+
+useRealTime() // the browser has its own clock
 
 // Each test continues where the previous one ended.
 

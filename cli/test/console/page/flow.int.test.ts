@@ -12,9 +12,12 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { beforeAll, describe, expect, it } from 'vitest'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { startConsole } from '../../../console/start-console.js'
 import { setUpTwoServices } from './set-up-two-services.js'
 import { created, overdue } from './two-services.js'
+
+useRealTime() // the browser has its own clock
 
 // Each test continues where the previous one ended.
 

@@ -7,7 +7,10 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { startBrowser } from '../../../../test/support/browser.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { type RunningConsole, startConsole } from '../../../console/start-console.js'
+
+useRealTime() // the browser has its own clock
 
 // These tests use the example's console in a browser. Each test continues where the previous one ended.
 
