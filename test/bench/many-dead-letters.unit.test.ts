@@ -100,7 +100,7 @@ describe('with 100,000 dead letters in the queue', () => {
     expect(letters.calls).toBe(62)
   })
 
-  it('redrive reaches the last one with --max-read', { timeout: 60_000 }, async () => {
+  it('redrive reaches the last one with --max-read', async () => {
     expect(await setUp(new MemoryLetters(COUNT, 0, 0), 110_000).redrive(LAST)).toEqual([LAST])
   })
 })

@@ -103,7 +103,7 @@ describe('the size', () => {
     const full = withConsumers(24)
     expect(alarmsOf(full).size).toBe(8 + 1 + 24 * 4)
     expect(keepersIn(full)).toEqual(['DeadLetterKeeper'])
-  }, 120_000)
+  })
 
   it('keeps every resource that holds an event as it is, so that a switch moves none', () => {
     const holders = (template: Template) =>

@@ -361,7 +361,7 @@ describe('Redrive, followed by sweeps', () => {
     await sweepRepeatedly(setup, 8, 30 * MINUTE)
     expect(setup.calls()).toHaveLength(tries)
     expect(notices(setup)).toHaveLength(1)
-  }, 60_000)
+  })
 
   it('delivers the event once the cause is fixed', async () => {
     const setup = setUpSweeper({}, { answer: each(() => MALFORMED) })

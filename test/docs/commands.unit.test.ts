@@ -63,7 +63,7 @@ function inlineCode(page: string): string[] {
 
 describe('the commands in the docs', () => {
   // Each command loads its code and the SDK's clients, which is slow on a busy machine.
-  it('are accepted by the command line, if they begin with `npx outbox`', { timeout: 60_000 }, async () => {
+  it('are accepted by the command line, if they begin with `npx outbox`', async () => {
     const commands = PAGES.flatMap((page) =>
       [...shellCommands(page).map(({ command }) => command), ...inlineCode(page)]
         .filter((line) => /^npx outbox [a-z]/.test(line))

@@ -42,7 +42,7 @@ beforeAll(async () => {
   })
   client = new DynamoDBClient(cloud.clientConfig)
   sqs = new SQS(cloud.clientConfig)
-}, 180_000)
+})
 
 function fixTheCause(): void {
   mailStatus = 200

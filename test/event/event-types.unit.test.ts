@@ -5,9 +5,7 @@ import { Project } from '../support/source-project.js'
 
 const from = (path: string) => `from ${JSON.stringify(resolve(path))}`
 
-it('optional inputs take `undefined` in an app with `exactOptionalPropertyTypes`', {
-  timeout: 120_000,
-}, () => {
+it('optional inputs take `undefined` in an app with `exactOptionalPropertyTypes`', () => {
   const compilerOptions = {
     strict: true,
     exactOptionalPropertyTypes: true,

@@ -221,7 +221,7 @@ beforeAll(async () => {
   for (const name of ['Shop/OutsideFunction', 'Shop/SlowFunction'])
     await Promise.all(Array.from({ length: MAX_CONCURRENCY }, () => cloud.invoke(name, 'wait')))
   await cloud.quiet()
-}, 300_000)
+})
 afterAll(() => cloud?.stop())
 
 const warningsOf = (host: string) => warnings.filter(({ message }) => message.includes(` ${host} `))

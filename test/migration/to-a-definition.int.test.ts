@@ -107,9 +107,7 @@ const happened = (aggregateId: string, aggregateVersion: number): OutboxEvent =>
 
 const ascending = (versions: readonly number[]): number[] => versions.toSorted((a, b) => a - b)
 
-it('consumers move to a definition and back under load, and every event has one effect', {
-  timeout: 180_000,
-}, async () => {
+it('consumers move to a definition and back under load, and every event has one effect', async () => {
   const older = assemblyOf('older')
   const { cloud, queues, publish, duplicate, messagesIn, history } = await setUp(older)
   const before = [queues('Queue'), queues('DeadLetterQueue')]

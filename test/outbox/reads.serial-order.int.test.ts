@@ -195,9 +195,7 @@ async function storedItems({ client, tableName: TableName }: App): Promise<Items
   return { a, b }
 }
 
-it('concurrent callbacks have a serial order, despite other writers, lost responses and repeats', {
-  timeout: 300_000,
-}, async () => {
+it('concurrent callbacks have a serial order, despite other writers, lost responses and repeats', async () => {
   // The item locks are leases, which would end at other moments on a busy machine.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const property = fc.asyncProperty(anyHistory, async ({ start, callbacks, writes, seed }) => {

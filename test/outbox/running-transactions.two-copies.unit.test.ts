@@ -19,7 +19,7 @@ beforeAll(async () => {
   const outfile = join(directory, 'copy.cjs')
   await build({ entryPoints: ['lib/testing/record-outbox.ts'], bundle: true, platform: 'node', outfile })
   recordOtherOutbox = createRequire(import.meta.url)(outfile).recordOutbox
-}, 60_000)
+})
 afterAll(() => rm(directory, { recursive: true }))
 
 it("an outbox from another copy of the package inherits from the consumer's event", async () => {

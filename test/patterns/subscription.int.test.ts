@@ -61,7 +61,7 @@ beforeAll(async () => {
   await skipTo('07-31T08:59')
   await callApi('cancel', 'cancels')
   await skipTo('02-01T09:00', YEAR + 1)
-}, 300_000)
+})
 
 const LATE_START = ['01-31', FEBRUARY, '04-03', '04-30']
 const REST = ['06-30', '07-31', '08-31', '09-30', '10-31', '11-30', '12-31', '01-31']

@@ -96,7 +96,7 @@ it.each([
 })
 
 // This uses `exec`, because npm needs a shell on Windows.
-it('npm pack includes only the expected files', { timeout: 60_000 }, async () => {
+it('npm pack includes only the expected files', async () => {
   const { stdout } = await promisify(exec)('npm pack --dry-run --ignore-scripts --json')
   const paths = parsePackReport(stdout).files.map(({ path }) => path)
   expect(paths).toContain('README.md')

@@ -78,7 +78,6 @@ async function setUp(assembly: string, customEventBus: boolean) {
 
 it.each(['classic', 'custom'])(
   'on a %s bus, events of three sources have one effect each while a source is added and rolled back',
-  { timeout: 180_000 },
   async (bus) => {
     const customEventBus = bus === 'custom'
     const original = synthesise({ customEventBus })

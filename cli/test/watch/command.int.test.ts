@@ -52,7 +52,7 @@ export async function handler({ body }) {
   return { statusCode: 200, body: answer }
 }`
 
-it('outbox local --watch follows an editing session, with IAM enforced', { timeout: 120_000 }, async () => {
+it('outbox local --watch follows an editing session, with IAM enforced', async () => {
   const paths = {
     'serverless-outbox': [resolve('lib/index.ts')],
     'serverless-outbox/cdk': [resolve('lib/cdk/index.ts')],

@@ -96,7 +96,7 @@ it.each<[string, TransactionalOutboxProps]>([
 it.each([
   { where: "the outbox's stack", most: 9 },
   { where: 'a stack each', most: 16 },
-])('14 consumers in $where fit an imported role, with no export', { timeout: 120_000 }, ({ where, most }) => {
+])('14 consumers in $where fit an imported role, with no export', ({ where, most }) => {
   const { app, stack, shop, outbox, add } = setUp(() => ({ archive: true }))
   outbox.grantOnCall(imported(shop))
   const consumers = Array.from({ length: 14 }, (_, n) =>

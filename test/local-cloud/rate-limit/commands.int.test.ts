@@ -70,7 +70,7 @@ describe("after the limit's table has been down for over an hour", () => {
     expect(cloud.logLines(NEWS).join('\n')).toMatch(/The rate limit's table failed.*AccessDeniedException/)
     expect(cloud.invocations(NEWS).length).toBeLessThan(30)
     expect(await findFiringAlarms()).toEqual(['consumer-failing'])
-  }, 240_000)
+  })
 
   it('`verify` and the hourly check do not call the waiting event missing', async () => {
     expect(await verify()).toEqual({ code: 0, missing: {} })

@@ -6,9 +6,7 @@ import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import type { Report } from '../../../commands/accept/report.js'
 
-it("passes every check with --local, whatever the user's AWS settings are", {
-  timeout: 300_000,
-}, async () => {
+it("passes every check with --local, whatever the user's AWS settings are", async () => {
   const out = mkdtempSync(join(tmpdir(), 'reports-'))
   const args = ['--import', 'tsx', 'bin/outbox.ts', 'accept', '--local', '--out', out]
   const env = { ...process.env, AWS_PROFILE: 'missing', AWS_USE_FIPS_ENDPOINT: 'true' }

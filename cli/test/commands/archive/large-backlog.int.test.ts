@@ -61,7 +61,7 @@ beforeAll(async () => {
   await s3.send(
     new PutObjectCommand({ Bucket: bucket, Key: key, Body: packed(archived('a'), archived('b')) }),
   )
-}, 120_000)
+})
 
 describe('status', () => {
   it('marks only the counts that are lower bounds', async () => {

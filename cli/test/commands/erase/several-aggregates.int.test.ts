@@ -182,4 +182,4 @@ it('downloads each of 1,000 objects once for 20 aggregates, and again only to re
   const { code, out } = await erase(`${toNames(ids)} --yes --archive-since 2026-11-03T00:00Z`)
   expect(out.match(/^archive +5$/gm)).toHaveLength(20)
   expect([code, downloads]).toEqual([0, 1_100])
-}, 180_000)
+})

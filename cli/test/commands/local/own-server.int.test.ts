@@ -63,7 +63,7 @@ function startLocal(args: readonly string[], cwd?: string) {
   return running
 }
 
-describe('outbox local --as', { timeout: 120_000 }, () => {
+describe('outbox local --as', () => {
   it("gives the command the container's variables instead of the shell's AWS settings, and takes its exit code", async () => {
     const profile = 'services = own\naws_access_key_id = made-up\naws_secret_access_key = made-up\n'
     const home = new Project({
