@@ -6,9 +6,12 @@ import {
   jsonResponse,
   LocalCloud,
 } from '../../../../local/cloud/index.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { runCheck } from '../../../accept/check.js'
 import { TRANSACTION_TOKEN } from '../../../accept/checks/conflicts.js'
 import { CheckRun } from '../../../accept/checks/context.js'
+
+useRealTime() // an acceptance run polls without a pause
 
 const refuse = (body: Record<string, unknown>): GatewayResponse => ({
   ...jsonResponse(body),

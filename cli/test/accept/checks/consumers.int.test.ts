@@ -2,10 +2,13 @@ import { App, type CfnResource, Stack } from 'aws-cdk-lib'
 import { expect, it, onTestFinished } from 'vitest'
 import type { OutboxConsumer } from '../../../../lib/cdk/index.js'
 import { LocalCloud } from '../../../../local/cloud/index.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { runCheck } from '../../../accept/check.js'
 import { CONSUMER_CHECKS } from '../../../accept/checks/consumers.js'
 import { CheckRun } from '../../../accept/checks/context.js'
 import { addAcceptanceResources } from '../../../accept/stack.js'
+
+useRealTime() // an acceptance run polls without a pause
 
 it.each([
   ['pass', '$.detail.metadata.aggregateId', '3 handled'],

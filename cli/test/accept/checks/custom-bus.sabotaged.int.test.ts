@@ -5,11 +5,14 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { AwsError, type Interceptor, jsonResponse, LocalCloud } from '../../../../local/cloud/index.js'
 import { simulatedAuthoriser } from '../../../../local/cloud/services/iam/simulator/simulated-authoriser.js'
 import { SEED } from '../../../../local/test/support/seed.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { type CheckResult, runCheck, type Verdict } from '../../../accept/check.js'
 import { CheckRun } from '../../../accept/checks/context.js'
 import { CUSTOM_BUS_CHECKS } from '../../../accept/checks/custom-bus/index.js'
 import { deleteExtraSubscribers } from '../../../accept/checks/extra-stack.js'
 import { addCustomBusResources } from '../../../accept/stack-custom-bus.js'
+
+useRealTime() // an acceptance run polls without a pause
 
 // This cloud does the opposite of what we assume about AWS, and the checks have to notice.
 const OUTCOMES: readonly (readonly [id: string, verdict: Verdict, actual: string])[] = [

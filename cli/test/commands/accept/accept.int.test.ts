@@ -23,6 +23,7 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { afterAll, afterEach, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import type { LocalCloud } from '../../../../local/cloud/index.js'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import type { Suite } from '../../../accept/app.js'
 import type { Check } from '../../../accept/check.js'
 import { accept } from '../../../commands/accept/accept.js'
@@ -30,6 +31,8 @@ import type { AcceptOptions } from '../../../commands/accept/options.js'
 import { awsTarget, customBusObstacle } from '../../../commands/accept/target.js'
 import { interruptible } from '../../../commands/interrupt.js'
 import type { Terminal } from '../../../commands/terminal.js'
+
+useRealTime() // an acceptance run polls without a pause
 
 const ACCOUNT = '210987654321'
 const WHERE = "--region eu-west-2 --profile 'r&d'"

@@ -3,9 +3,12 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { DynamoDBClient, ListTablesCommand } from '@aws-sdk/client-dynamodb'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
+import { useRealTime } from '../../../../test/support/time/test-time.js'
 import { CheckRun } from '../../../accept/checks/context.js'
 import { Deployment } from '../../../commands/accept/deployment.js'
 import { awsTarget } from '../../../commands/accept/target.js'
+
+useRealTime() // an acceptance run polls without a pause
 
 afterEach(() => vi.unstubAllEnvs())
 
