@@ -214,14 +214,14 @@ it('a relay that is killed halfway through its marks does not repeat the events 
       marked = next()
       await marked
       // The first 25 rows are marked, but the process dies before it gets the response.
-      return new Promise(() => undefined)
+      return call.idle(() => new Promise(() => undefined))
     }
     await marked
     if (kills > 0) return next()
     kills += 1
     await cloud.kill(relay)
     killed += 1
-    return new Promise(() => undefined)
+    return call.idle(() => new Promise(() => undefined))
   })
 
   // One aggregate uses one shard, and a batch of 60 rows needs three calls to mark them.

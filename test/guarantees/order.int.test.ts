@@ -72,7 +72,7 @@ it('keeps the order of an aggregate through failed calls, lost responses and kil
     if (kind === 3 && random() > 0.7) {
       if (random() > 0.5) await next()
       await cloud.kill(relay)
-      return new Promise(() => undefined)
+      return call.idle(() => new Promise(() => undefined))
     }
     const response = await next()
     if (call.operation !== 'BatchGetItem') return response

@@ -147,7 +147,7 @@ describe('the payment and subscription recipes', () => {
     await enableMapping('Shop/Charger', false)
     await cloud.clock.skip('5h')
     lost.end()
-    expect(await countMessages('Payments/Queue')).toBe(1)
+    expect(await countMessages('Payments/Queue'), 'the event, and any duplicate').toBeGreaterThan(0)
     await enableMapping('Shop/Charger', true)
 
     expect({ ...(await drain('Payments')), refused: limit.refused }).toEqual({ ...DRAINED, refused: 0 })

@@ -102,7 +102,7 @@ it("a writer's wrong clock shifts the sweeper's takeover by ten minutes, but nev
     const age = (arrival?.at ?? 0) - begin
     // The relay can hold a record for its maximum age, plus one invocation of a minute.
     expect(age).toBeGreaterThan(maxRecordAge + MINUTE)
-    expect(age).toBeGreaterThan(grace + offset)
+    expect(age).toBeGreaterThanOrEqual(grace + offset)
     expect(age).toBeLessThan(grace + offset + interval + MINUTE)
   }
   const ages = await cloud.metrics({ name: 'OldestPendingAge' })

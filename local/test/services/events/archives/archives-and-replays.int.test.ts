@@ -228,7 +228,7 @@ describe('a replay', () => {
       'Event bus gone does not exist.',
     ],
     [
-      { EventStartTime: new Date('2030-01-01T00:00:00Z') },
+      { EventStartTime: new Date('2999-01-01T00:00:00Z') },
       'ValidationException',
       'Parameter EventEndTime is not valid. Reason: EventStartTime must be before EventEndTime.',
     ],
