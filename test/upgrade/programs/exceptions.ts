@@ -222,4 +222,14 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0'],
     edits: [['outbox/outbox-options.unit', 'expect(error.message).toBe(\n      `Expected the environment variable', 'expect(error.message.replace(/ Under `outbox local.+/, "")).toBe(\n      `Expected the environment variable']],
   },
+  {
+    why: 'The message for an unknown member of an event lists `cause`, which was added.',
+    releases: ['0.1.0', '0.2.0'],
+    edits: [['event/event-input.unit', 'causationId, context, correlationId', 'causationId, cause, context, correlationId']],
+  },
+  {
+    why: 'The message for an unknown member of an event lists `cause`, which was added.',
+    releases: ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'],
+    edits: [['event/check-input.unit', 'causationId, context, correlationId', 'causationId, cause, context, correlationId']],
+  },
 ]
