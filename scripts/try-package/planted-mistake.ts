@@ -21,9 +21,12 @@ export async function plantMistake(files: readonly string[]): Promise<void> {
   throw new Error(`Expected the guide's mailer in one of these files: ${files.join(', ')}`)
 }
 
-/** @param run rejects with the test runner's output if a test fails */
-export async function expectMistakeFound(run: Promise<unknown>): Promise<void> {
+/**
+ * @param run rejects with the test runner's output if a test fails
+ * @param report what that output must contain. The default is the report of the mistake that `plantMistake` plants.
+ */
+export async function expectMistakeFound(run: Promise<unknown>, report: RegExp = REPORT): Promise<void> {
   const outcome = await run.then(() => 'a passing test', String)
-  if (!REPORT.test(stripVTControlCharacters(outcome)))
-    throw new Error(`Expected the test to fail with the text of OUTBOX_FAILED_CALL, got ${outcome}`)
+  if (!report.test(stripVTControlCharacters(outcome)))
+    throw new Error(`Expected the test to fail with output that matches ${report}, got ${outcome}`)
 }

@@ -3,7 +3,6 @@ import { existsSync, readFileSync } from 'node:fs'
 import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { stripVTControlCharacters } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
 import {
   expectMistakeFound,
@@ -57,6 +56,5 @@ it('the tutorial builds a working app, whose tests find two mistakes', { timeout
   await expectMistakeFound(terminal.run(`npm test -- ${MAIN_TEST_ARGS.join(' ')}`))
 
   await writeFile(join(folder, 'mailer.ts'), FORGETFUL_MAILER)
-  const outcome = await terminal.run('npm test -- app.test.ts -t two').then(() => 'a passing test', String)
-  expect(stripVTControlCharacters(outcome)).toContain('"code": "OUTBOX_UNAWAITED_CALL"')
+  await expectMistakeFound(terminal.run('npm test -- app.test.ts -t two'), /"code": "OUTBOX_UNAWAITED_CALL"/)
 })
