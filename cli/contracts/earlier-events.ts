@@ -20,7 +20,7 @@ const REJECTED =
 export function rejectedData({ schema, accepted }: Contract, published: JsonSchema): ContractWarning[] {
   const rejectedIn = (events: JsonSchema) =>
     compareSchemas(accepted, events).filter(({ compatible }) => !compatible)
-  // A transform's input differs from its output. That is no effect of this change.
+  // A transform's input differs from its output. This change has not caused that.
   const unrelated = rejectedIn(schema)
   const paths = rejectedIn(published)
     .filter(({ path, what }) => !unrelated.some((other) => other.path === path && other.what === what))

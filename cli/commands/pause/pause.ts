@@ -134,7 +134,7 @@ export function partText({ name, kind }: Switch): string {
   return `the ${name}'s ${kind}`
 }
 
-/** Starting a function that cannot run would be no resume, and would use up the receives of a consumer's messages. */
+/** Starting a function that cannot run would not resume anything, and would use up the receives of a consumer's messages. */
 async function assertUnblocked({ lambda }: AwsClients, { name, functionName }: Switch): Promise<void> {
   if (functionName === undefined) return
   const limit = await lambda.send(new GetFunctionConcurrencyCommand({ FunctionName: functionName }))

@@ -267,7 +267,7 @@ export function historyReport({ records, unreadable, hasMore, limit }: ReplayHis
   }
 }
 
-/** The context in the record of a resend or a redrive is no filter. It only names the command. */
+/** The context in the record of a resend or a redrive is not a filter. It only names the command. */
 function describeEvents({ filters, subscribed }: ReplayPlan): string {
   const { context, ...range } = filters
   const command = context?.['command']

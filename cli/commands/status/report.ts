@@ -50,7 +50,7 @@ function statusLines(status: Status): string[] {
   return fieldLines(rows)
 }
 
-/** No row unless something is paused. A stopped relay alone is no pause, because the sweeper then sends its events. */
+/** No row unless something is paused. A stopped relay alone is not a pause, because the sweeper then sends its events. */
 function pauseRows({
   relayMapping,
   sweepSchedule,

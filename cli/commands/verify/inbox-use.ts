@@ -5,7 +5,7 @@
 // Only events that were published after that version can be missing. A version is suspect in two cases:
 //
 // - Other code is expected, as during a move, and the version took messages without writing a record
-//   (`findRecordedSpan`). That is no fault, so the check passes.
+//   (`findRecordedSpan`). That is not a fault, so the check passes.
 // - More messages left the queue than `createConsumer` reported (`soleReaderSince`). A broken release looks like this,
 //   so the check fails.
 

@@ -1,6 +1,6 @@
 // Names the consumers that `verify` did not check, because they take none of the outbox's sources.
 //
-// Most of them consume another service's events, which is no gap in this outbox's check. But a writer can give a row any
+// Most of them consume another service's events, which is not a gap in this outbox's check. But a writer can give a row any
 // source, and the relay sends it. So if rows have a source that the construct does not list, the search for consumers
 // runs again as if it did. Each further consumer that wants such a row is a gap. So is such a row that no consumer wants,
 // although one handles its type: the writer's source is then probably wrong.

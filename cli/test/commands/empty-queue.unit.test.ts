@@ -129,7 +129,7 @@ describe('`recover --from`', () => {
   })
 })
 
-// These messages are no records of a subscriber, so each one that is read stays.
+// These messages are not a subscriber's records, so each one that is read stays.
 it.each<[Queue, number]>([
   [{ visible: 1, emptyPolls: 1 }, 1],
   [{ hidden: 2 }, 2],

@@ -146,7 +146,7 @@ function resourcesOf(scope: IConstruct): CfnResource[] {
     .filter((resource) => resource.stack === stack)
 }
 
-/** The logical ID of what refers to one of `ids`. A dependency is no reference: it only sets the order of the deployment. */
+/** The logical ID of what refers to one of `ids`. A dependency is not a reference: it only sets the order of the deployment. */
 function firstUser(
   { Resources, Outputs, ...sections }: Template,
   ids: readonly string[],

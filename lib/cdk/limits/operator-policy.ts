@@ -45,7 +45,7 @@ export class OperatorPolicy {
   /** The `Policy` or `ManagedPolicy`. */
   readonly construct: IConstruct
   readonly #resource: CfnResource
-  /** The document is no substitute, because the CDK moves some statements of a role to other policies. */
+  /** The policy's document may lack some of these, because the CDK moves some statements of a role to other policies. */
   readonly #arns = new Set<string>()
   readonly #dispensable = new Set<string>()
   /** One token per ARN, so that the CDK still merges the statements of two grants. */

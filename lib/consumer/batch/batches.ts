@@ -142,7 +142,7 @@ export class Batches {
       ...member,
       resolve: (handled) => {
         unsettled -= 1
-        // A condition also fails if another writer was faster, which is no bug.
+        // A condition also fails if another writer was faster, which is not a bug.
         if (unsettled === 0 && !isOutboxError(error, 'CONDITION_FAILED'))
           onHiddenError?.(error, members.length)
         member.resolve(handled)
@@ -154,7 +154,7 @@ export class Batches {
     return largestCommit
   }
 
-  /** Returns the members that it has committed. @param onRun gets those that are no duplicates, before each try */
+  /** Returns the members that it has committed. @param onRun gets those that are not duplicates, before each try */
   async #commit(
     members: readonly Member[],
     onRun: (unhandled: readonly Member[]) => void,

@@ -53,7 +53,7 @@ export interface RetryStore {
 /** No message stays in SQS for longer, so its state can expire then. */
 export const RETRY_STATE_SECONDS: number = 14 * 24 * 60 * 60
 
-/** Adds a failure, which also shows that the last try was no crash. */
+/** Adds a failure, which also shows that the last try did not crash. */
 export function addFailure({ failures = 0, firstFailedAt }: RetryState, now: number): RetryState {
   return { failures: failures + 1, firstFailedAt: firstFailedAt ?? now }
 }

@@ -7,7 +7,7 @@ import { AFTER_ERROR } from './turns.js'
 
 /**
  * Stores each message's retry state in the rate limit's table, because the consumer may have no inbox. SQS's receive
- * count cannot replace that state, because a receive without a turn is no try. All methods throw the SDK's errors.
+ * count cannot replace that state, because a receive without a turn is not a try. All methods throw the SDK's errors.
  */
 export class LimitedRetryStore implements RetryStore {
   readonly #client: DynamoDBClient

@@ -132,8 +132,8 @@ export function reportsItemFailures(
   environment: Environment,
   queueArn: string,
 ): boolean {
-  // The variable names the queue, because a function can have a second mapping. OUTBOX_CONSUMER_NAME would be no proof
-  // of the construct's mapping, because people set it by hand.
+  // The variable names the queue, because a function can have a second mapping. OUTBOX_CONSUMER_NAME would not prove
+  // that the mapping is the construct's, because people set it by hand.
   const isConstructsQueue = queueArn === environment[ENVIRONMENT.partialResponsesQueueArn]
   return (reportBatchItemFailures ?? isConstructsQueue) || !isInLambda(environment)
 }

@@ -3,7 +3,7 @@ import { deployedConsumers, type Shapes } from './consumers.js'
 
 /**
  * Knows which consumers must handle an event: all that are deployed when it is committed or published. A new subscriber
- * can miss its first events, but that is no excuse, because the operator runs `verify`.
+ * can miss its first events, but it must still handle them, because the operator runs `verify`.
  */
 export class Debts {
   readonly #owedTo = new Map<string, ReadonlySet<ConsumerName>>()

@@ -43,7 +43,7 @@ describe('a batch', () => {
     expect(seen).toEqual([2, 0, 1, 3, 4].map((index) => events[index]?.eventId))
   })
 
-  it('goes on without a message that is no event', async () => {
+  it('goes on without a message that is not an event', async () => {
     const { handler, runs, deadLetters } = setUp()
     const bodies = payments('ab').map((event) => eventBridgeEvent(event))
     await handler(sqsEvent(['no JSON', ...bodies]))
@@ -135,7 +135,7 @@ describe('a failed run', () => {
     expect(runs).toEqual(['a', 'b'])
   })
 
-  it('is split after a failed condition, which is no sign of a bug', async () => {
+  it('is split after a failed condition, which does not indicate a bug', async () => {
     const { deliver, failNext, runs } = setUp()
     failNext(canceled('None', 'None', 'ConditionalCheckFailed'))
     await deliver(...payments('ab'))

@@ -58,7 +58,7 @@ describe("a dead letter's reason", () => {
     expect(new Set(output().match(/(?<="errorCode":")\w+/g))).toEqual(new Set(['card_declined']))
   })
 
-  it('is no text of the message, and neither is the code in the log', async () => {
+  it('never quotes the message, and neither does the code in the log', async () => {
     expect(await reasonFor('SUMMER_SALE')).toBe('Error')
     expect(new Set(output().match(/(?<="errorCode":")\w+/g))).toEqual(new Set(['Error']))
   })

@@ -167,7 +167,7 @@ describe('pausesRateLimit', () => {
     expect(output()).toContain('paused its rate limit for 40 seconds')
   })
 
-  it('at the first call is no failure, although the handler has already asked for another turn', async () => {
+  it('at the first call does not count as a failure, although the handler has already asked for another turn', async () => {
     const handle = (turn: Turn) => Promise.all([turn().then(() => Promise.reject(quota(40))), turn()])
     expect(await deliver(asking(handle))).toMatchObject(ONLY_WAITED)
   })

@@ -67,7 +67,7 @@ const schema = {
   '~standard': { version: 1, vendor: 'test', validate: (value: unknown) => ({ value: value as Data }) },
 } as const
 
-/** Reminders are scheduled, so they are no part of an order's versions. */
+/** Reminders are scheduled, so they are not part of an order's versions. */
 export function eventOf(type: string, version = 1, source?: string) {
   const upcast = (data: unknown): Data => {
     const { total = 0, ...rest } = data as Data

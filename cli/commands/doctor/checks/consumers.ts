@@ -198,7 +198,7 @@ interface Sign {
   readonly runbook: string
 }
 
-/** With a rate limit, a long wait is no sign of a failure. Only the age of a retry is. */
+/** With a rate limit, a long wait does not indicate a failure. Only the age of a retry does. */
 function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest }: RecentMetrics): Sign[] {
   if (!hasRateLimit) {
     const age = highest([...retried, ...oldest])

@@ -58,7 +58,7 @@ export const outboxAlarms: Check = {
     // The check `functions` says why they cannot be read.
     const variables = (await functions().catch(() => undefined))?.sweeper?.Environment?.Variables
     const lacksVerify = variables !== undefined && variables[ENVIRONMENT.hasVerifier] === undefined
-    // That is no warning, because `verify` may run in CI instead.
+    // That is not a warning, because `verify` may run in CI instead.
     const verify = lacksVerify ? [{ text: 'no `verify` is scheduled in its stack' }] : []
     return answerOf('The outbox: ', [notifying(all.ofOutbox(name), TOPIC), ...verify])
   },
@@ -86,7 +86,7 @@ function handling(consumer: Consumer): Part[] {
   return [...parts, { text: 'both only if its runtime runs `createConsumer`', isUnknown: true }]
 }
 
-/** Repeats are no fault, because `effects: 'repeatable'` chooses them. */
+/** Repeats are not a fault, because `effects: 'repeatable'` chooses them. */
 function effects({ inbox, effects: kind }: Consumer): Part {
   if (inbox === undefined) return { text: 'effects can repeat (no inbox)' }
   if (kind === 'transaction') return { text: 'writes through `tx` happen once' }

@@ -28,7 +28,7 @@ export interface ConsumerStack {
   readonly contents: readonly StackContents[]
 }
 
-/** A place that could not be searched. That is no evidence that a consumer is there. */
+/** A place that could not be searched. That does not mean that a consumer is there. */
 export interface Unsearched {
   /** For the user, such as `stack Mailing`. */
   readonly place: string

@@ -1,6 +1,6 @@
 // Finds what deployments have left behind, from the stacks' events. There are two kinds of evidence: resources that
 // CloudFormation retained (`retained.ts`), and values that the functions' variables once had (`former-names.ts`). A
-// retained resource that is in use again is no leftover. `contents.ts` counts what each leftover holds.
+// retained resource that is in use again is not a leftover. `contents.ts` counts what each leftover holds.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { CliError } from '../../errors.js'

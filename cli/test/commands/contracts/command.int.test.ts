@@ -101,7 +101,7 @@ describe('outbox contracts', () => {
     ['merge markers', (text: string) => `<<<<<<< HEAD\n${text}=======\n${text}>>>>>>> main\n`],
     ['a trailing comma', (text: string) => text.replace(/\n}\n$/, ',\n}\n')],
     ['no content', () => ''],
-    ['JSON that is no object', () => '[]'],
+    ['JSON that is not an object', () => '[]'],
   ])('advises restoring a schema file with %s, and not a new version', async (_, damage) => {
     const { folder, event, contracts, files } = await setUp()
     const module = await event('OrderPaid', 1, PAID)

@@ -195,7 +195,7 @@ it('moves them into the FIFO queue in order, and then `doctor` names only the em
   expect(await doctor()).toMatchObject({ code: 0, findings: [{ result: 'ok', what }] })
 })
 
-it("moves a rule's undelivered events into the FIFO queue in order, and leaves what is no event", async () => {
+it("moves a rule's undelivered events into the FIFO queue in order, and leaves other messages", async () => {
   const QueueUrl = idOf('Books/UndeliveredQueue')
   const events = [2, 1].map((version) => eventBridgeEvent(eventOf('late', version), { source: 'shop' }))
   for (const body of [...events, 'no event'])

@@ -36,7 +36,7 @@ function setUp({ schedule = 'DISABLED', mappings = ['Disabled'], secondsAgo = 60
 }
 
 it.each([{ schedule: 'ENABLED' }, { mappings: ['Disabling'] }, { mappings: ['Disabled', 'Enabled'] }])(
-  '%j is no pause',
+  '%j does not count as a pause',
   async (state) => expect(await setUp(state).wait()).toBeUndefined(),
 )
 

@@ -113,7 +113,7 @@ describe("a token's claims", () => {
     expect(await authorizerOf(route, headers)).toBeUndefined()
   })
 
-  it('are missing if the token is no JWT, with a warning that does not quote it', async () => {
+  it('are missing if the token is not a JWT, with a warning that does not quote it', async () => {
     expect(await authorizerOf('Http jwt', { authorization: 'Bearer se.cr.et' })).toBeUndefined()
     expect(cloud.warnings().at(-1)).toMatch(/^ANY \/jwt of API \w+ got a token that is not a JWT/)
     expect(cloud.warnings().join()).not.toContain('se.cr.et')

@@ -77,7 +77,7 @@ describe('what a healthy app has too', () => {
       'it filters on detail.data.coupon, and the event does not have that field',
     ],
     [{ source: ['shop.returns'] }, 'it asks for source "shop.returns", but the event has "shop.orders"'],
-  ])('is explained, but is no mistake: %j', (part, reason) => {
+  ])('is explained, but is not a mistake: %j', (part, reason) => {
     expect(find({ ...OURS, ...part })).toMatchObject(hint(reason, false))
   })
 

@@ -116,7 +116,7 @@ it('they are not if another outbox reads it', async () => {
   expect(await look({ rows: [ROW], reader })).toMatchObject({ result: 'ok', gaps: [], notChecked: 1 })
 })
 
-it('without unsent events it is no problem, and no gap once its published rows have expired', async () => {
+it('without unsent events it is not a problem, and not a gap once its published rows have expired', async () => {
   expect(await look({ days: 9 })).toMatchObject({
     result: 'ok',
     gaps: [expect.stringContaining('2026-12-10')],

@@ -120,7 +120,7 @@ export class QueueGauges implements MetricSource {
     for (const statistics of queues) {
       const queue = this.#queue(statistics.queueName)
       const { samples } = queue
-      // SQS's own move to a dead-letter queue is no call on that queue.
+      // SQS's own move to a dead-letter queue does not count as a call on that queue.
       if (countOf(statistics) > 0 || hadMessages(queue)) use(queue, at)
       queue.last = { ...statistics, at, usedAt: queue.usedAt, reportsFrom: queue.reportsFrom }
       samples.set(Math.floor(at / MINUTE) * MINUTE, queue.last)

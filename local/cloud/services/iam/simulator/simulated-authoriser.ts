@@ -268,7 +268,7 @@ async function wildcardOnlyOverride(action: string, resource: string): Promise<W
 
 /**
  * The simulator reads a request on `*` as one on any resource, which a grant on one mapping would allow. For IAM, only a
- * statement on `*` matches it. So the other statements get a resource that is no mapping.
+ * statement on `*` matches it. So the other statements get a resource that is not a mapping.
  */
 function goneMappingOverride(action: string, resource: string): WildcardOverride | undefined {
   if (resource !== '*' || !action.endsWith('EventSourceMapping')) return undefined
