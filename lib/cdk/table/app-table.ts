@@ -7,6 +7,7 @@ import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
 import { isResource, resourceOf } from '../synth/resource-type.js'
 import { addWarnings, overrideWarnings } from '../synth/validation.js'
+import { USE_OWN_TABLE, VIEW_TYPE_CAUTION } from './stream-advice.js'
 
 /**
  * Checks a table of this app at synth. An override can add what is missing. An override that breaks the table only
@@ -58,7 +59,9 @@ export function validateTransactionSupport({ strongMultiRegion }: DescribedTable
   return strongMultiRegion
     ? [
         'The table has strong multi-Region consistency, which does not support TransactWriteItems. ' +
-          'Use `multiRegionConsistency: MultiRegionConsistency.EVENTUAL`.',
+          'Use another table, also for the items that your transactions write. ' +
+          'If the table is not deployed yet, and nothing needs strong consistency, you can set ' +
+          '`multiRegionConsistency: MultiRegionConsistency.EVENTUAL` instead.',
       ]
     : []
 }
@@ -87,9 +90,15 @@ export function validateKeySchema(table: DescribedTable, keys: KeyNames, user: T
 function validateStream(table: Pick<DescribedTable, 'kind' | 'streamViewType'>): string[] {
   if (table.streamViewType !== undefined && NEW_IMAGES.has(table.streamViewType)) return []
   const prop = table.kind === 'Table' ? 'stream' : 'dynamoStream'
+  const need = `The table needs a stream with new images, but it has ${table.streamViewType ?? 'none'}.`
+  const setting =
+    table.streamViewType === 'OLD_IMAGE'
+      ? `\`${prop}: StreamViewType.NEW_AND_OLD_IMAGES\``
+      : `\`${prop}: StreamViewType.NEW_IMAGE\` (or NEW_AND_OLD_IMAGES)`
+  if (table.streamViewType === undefined) return [`${need} Set ${setting} on it.`]
   return [
-    `The table needs a stream with new images, but it has ${table.streamViewType ?? 'none'}. ` +
-      `Set \`${prop}: StreamViewType.NEW_IMAGE\` (or NEW_AND_OLD_IMAGES) on it.`,
+    `${need} If anything else reads that stream, ${USE_OWN_TABLE}. ` +
+      `Otherwise set ${setting} on the table. ${VIEW_TYPE_CAUTION}.`,
   ]
 }
 

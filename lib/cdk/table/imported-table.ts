@@ -2,6 +2,7 @@ import { Token } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
 import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
+import { USE_OWN_TABLE, VIEW_TYPE_CAUTION } from './stream-advice.js'
 
 /**
  * The features of an imported table. The CDK cannot inspect the table, so you declare them. If one is missing,
@@ -23,7 +24,10 @@ export function validateImportedTable(table: ITable, has: TableFeatures, ttlAttr
   if (has.newImages !== true) {
     errors.push(
       withCommands(
-        'The table needs a stream with new images. One with another view type must be disabled first.',
+        'The table needs a stream with new images. ' +
+          `If it has a stream of another view type that anything else reads, ${USE_OWN_TABLE}. ${VIEW_TYPE_CAUTION}. ` +
+          'To use this table, disable a stream of another view type first, and run these commands. ' +
+          'If a reader needs old images, replace NEW_IMAGE with NEW_AND_OLD_IMAGES.',
         commands.newImages,
         'Then import the table with `tableStreamArn` (the second command prints it) and set `tableHas.newImages: true`.',
       ),

@@ -77,7 +77,14 @@ describe('an unsuitable table of this app', () => {
     [
       'a keys-only stream',
       (stack) => new TableV2(stack, 'Orders', { ...suitable, dynamoStream: StreamViewType.KEYS_ONLY }),
-      'The table needs a stream with new images, but it has KEYS_ONLY. Set `dynamoStream: StreamViewType.NEW_IMAGE` (or NEW_AND_OLD_IMAGES) on it.',
+      'The table needs a stream with new images, but it has KEYS_ONLY. If anything else reads that stream, give the outbox a table of its own: leave out `table`. Your table can still take part in each transaction, if your reads and writes have its `TableName`. ' +
+        'Otherwise set `dynamoStream: StreamViewType.NEW_IMAGE` (or NEW_AND_OLD_IMAGES) on the table. ' +
+        'Changing the view type replaces the stream, so its readers need the new ARN, and can miss changes.',
+    ],
+    [
+      'a stream with old images, which its readers must keep',
+      (stack) => new TableV2(stack, 'Orders', { ...suitable, dynamoStream: StreamViewType.OLD_IMAGE }),
+      'Otherwise set `dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES` on the table. Changing the view type replaces the stream',
     ],
     [
       'a table without TTL',
@@ -136,6 +143,18 @@ describe('an unsuitable table of this app', () => {
     expect(message).toContain(error)
     // This must be the only error.
     expect(message.match(/The table(?:'s)? /g)).toHaveLength(1)
+  })
+
+  it('offers a separate table first if the table has strong multi-Region consistency', () => {
+    const { outbox, template } = setUpOutboxStack((stack) => ({
+      table: new TableV2(stack, 'Orders', suitable),
+    }))
+    Object.assign(outbox.table.node.defaultChild ?? {}, { multiRegionConsistency: 'STRONG' })
+    expect(messageOf(template)).toContain(
+      'which does not support TransactWriteItems. Use another table, also for the items that your transactions write. ' +
+        'If the table is not deployed yet, and nothing needs strong consistency, you can set ' +
+        '`multiRegionConsistency: MultiRegionConsistency.EVENTUAL` instead.',
+    )
   })
 
   it('fails synth with one error that lists everything it lacks', () => {

@@ -36,7 +36,7 @@ describe('the error for an imported table that lacks something', () => {
     [
       'a stream',
       { ...ALL, newImages: false },
-      `The table needs a stream with new images. One with another view type must be disabled first.
+      `The table needs a stream with new images. If it has a stream of another view type that anything else reads, give the outbox a table of its own: leave out \`table\`. Your table can still take part in each transaction, if your reads and writes have its \`TableName\`. Changing the view type replaces the stream, so its readers need the new ARN, and can miss changes. To use this table, disable a stream of another view type first, and run these commands. If a reader needs old images, replace NEW_IMAGE with NEW_AND_OLD_IMAGES.
     aws dynamodb update-table --table-name orders --stream-specification StreamEnabled=true,StreamViewType=NEW_IMAGE
     aws dynamodb describe-table --table-name orders --query Table.LatestStreamArn --output text
   Then import the table with \`tableStreamArn\` (the second command prints it) and set \`tableHas.newImages: true\`.`,
