@@ -28,7 +28,10 @@ export function nextRunSize(
   return size
 }
 
-/** The SDK's names for throttling, and the inbox's own. */
+/**
+ * The names of throttling errors: the SDK's, for any service that a handler calls, and the inbox's own. `isRetryable`
+ * cannot share this list, because it matches the reason codes inside a cancelled transaction, which have other names.
+ */
 const THROTTLED =
   /^((Request)?Throttl(ed|ing)|ProvisionedThroughputExceeded|RequestLimitExceeded|SlowDown|UnprocessedKeys)(Exception)?$/
 
