@@ -71,7 +71,7 @@ function tooLarge(actual: number, atLeast = ''): OutboxError {
   )
 }
 
-/** The text of a value that JSON lacks. It is no JSON, so no other input can have it. */
+/** The text of a value that JSON lacks. That text is not valid JSON, so no other input can have it. */
 function literalOf(value: unknown): string | undefined {
   if (typeof value === 'bigint') return `${value}n`
   return value === undefined || typeof value === 'number' ? String(value) : undefined

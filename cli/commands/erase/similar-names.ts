@@ -101,7 +101,10 @@ export class SimilarNames {
   }
 }
 
-/** The names in a list that was passed as one argument. Empty unless there are two, so `Customer/Jane Doe` is no list. */
+/**
+ * The names in a list that was passed as one argument. Empty unless there are two, so `Customer/Jane Doe` does not count as
+ * a list.
+ */
 export function splitList({ aggregateType, aggregateId }: AggregateName): AggregateName[] {
   const text = `${aggregateType.replaceAll('/', '%2F')}/${aggregateId}`
   return SEPARATORS.flatMap((separator) => {
