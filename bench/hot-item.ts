@@ -18,10 +18,14 @@ const HANDLERS: Readonly<Record<string, string>> = {
   ADD: 'total-by-add',
   'hand-written ADD': 'hand-written-total',
   'tx.get': 'total-by-get',
-  'tx.get with concurrency 1': 'total-by-get-in-turn',
+  'tx.get with concurrency 1': 'total-by-get',
   'own condition': 'total-by-condition',
   'batch ADD': 'total-by-batch-add',
   'batch tx.get': 'total-by-batch-get',
+}
+/** The environment variables that only one handler gets, by its name in the figures. */
+const OWN_VARIABLES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  'tx.get with concurrency 1': { HANDLER_CONCURRENCY: '1' },
 }
 /** How many invocations run at a time. Two is the lowest `maxConcurrency`. */
 const INVOCATIONS = [1, 2, 5]
@@ -66,6 +70,7 @@ async function measureHandler(
     AWS_REGION: region,
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+    ...OWN_VARIABLES[name],
   }
   const size = name.startsWith('batch') ? MAX_EVENTS : BATCH_MESSAGES
   const invocations = isTiny ? INVOCATIONS.slice(0, 2) : INVOCATIONS
