@@ -1,4 +1,10 @@
-// A consumer's dead letters, in the dead-letter queue and the bucket.
+// Finds and deletes an aggregate's dead letters in one consumer's DLQ and dead-letter bucket.
+//
+// `searchLetters` counts them for the plan. `eraseLetters` reads them again and deletes them, but only with
+// `--undelivered`. `whose-letters.ts` decides which dead letters belong to the aggregate.
+//
+// Both functions also decide whether the search was complete. It was not if SQS hid some messages, if `whose-letters.ts`
+// has doubts about a dead letter, or if the consumer's undelivered queue has messages. Each of these fails the command.
 
 import { parseSources } from '../../../lib/environment.js'
 import type { Feedback } from '../operation.js'

@@ -1,4 +1,13 @@
-// A consumer's own queue. Receiving messages would use up their tries, so the inbox has to show what is not handled yet.
+// Decides whether a consumer's queue may still hold events of the aggregate. Such an event could reach the handler after the
+// erasure, and bring the data back. This file deletes nothing.
+//
+// It never receives a message, because that would raise the receive count and use up the message's tries. Instead, it looks
+// up each published event in the consumer's inbox, and compares the result with the queue's depth:
+//
+// - A held or unfinished event fails the command. The event stays in the table and the archive for the next run.
+// - An event without an inbox record may be queued, or the consumer may have ignored it. If the queue may hold the event,
+//   the command needs `--undelivered`.
+// - If the inbox cannot give an answer, the report lists the queue as not checked. `NOT_CHECKED` has the reasons.
 
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'

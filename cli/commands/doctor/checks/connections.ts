@@ -1,4 +1,11 @@
-// Finds the consumers whose rule or subscriber was switched off or deleted. Their events count as published all the same.
+// Decides whether each consumer is still connected to the bus. EventBridge accepts an event even if no rule matches it, so
+// the outbox marks the event as published while a disconnected consumer misses it.
+//
+// The check looks for drift in two places. The bus shows a rule that is disabled, or has lost the consumer's queue as its
+// target. The consumer's stack shows a rule or subscriber that was deleted, because the stack still lists that resource.
+//
+// A disabled rule can be intended. It is not reported if another enabled rule fills the queue, and it is only a warning if
+// the app declares that it has no enabled rule.
 
 import type { Rule } from '@aws-sdk/client-eventbridge'
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'

@@ -1,4 +1,9 @@
-// A published row keeps the settings of its publication. So the stack's history says where it is, and until when.
+// Decides whether the events of a time range are still in the table, and whether a query of the index finds them all.
+//
+// A row gets its expiry when it is published, from the `retention` and `archive` settings that are deployed at that time.
+// Today's settings therefore say little about an older row. `retentionPeriods` reads the stack's deployment history, and
+// divides time into periods that each have one set of settings. The other functions use those periods to work out whether
+// the rows are in the index, when they are due for the archive, and which of them may have left the table.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
