@@ -1,5 +1,22 @@
 import { type TestAPI, test } from 'vitest'
+import { invalidOption } from '../cloud/core/errors.js'
 import { LocalCloud, type LocalCloudOptions } from '../cloud/index.js'
+import { extendWithWarningCheck, runAsDeployment } from './outbox-warnings.js'
+
+/** The options of `LocalCloud.start`, and one for the tests. */
+export interface LocalCloudTestOptions extends LocalCloudOptions {
+  /**
+   * Fails a test if a warning whose code starts with `OUTBOX_` appears while it runs, in a function or in the test's own
+   * process. The error lists each code and message. A warning fails the file instead if it appears during the
+   * deployment, outside these tests, or while several concurrent tests are running.
+   *
+   * Each warning appears only once, so only the first test that runs into a mistake fails. Work that a test leaves
+   * unfinished can fail a later test, so advance the clock before a test ends.
+   *
+   * @default false
+   */
+  readonly failOnOutboxWarnings?: boolean
+}
 
 /** The fixtures that each test receives. */
 export interface LocalCloudFixtures {
@@ -24,12 +41,20 @@ export interface LocalCloudFixtures {
  * })
  * ```
  */
-export function localCloudTest(options: LocalCloudOptions = {}): TestAPI<LocalCloudFixtures> {
-  return test.extend<LocalCloudFixtures>({
-    cloudOptions: [options, { scope: 'file' }],
+export function localCloudTest(options: LocalCloudTestOptions = {}): TestAPI<LocalCloudFixtures> {
+  const { failOnOutboxWarnings = false, ...others } = options
+  if (typeof failOnOutboxWarnings !== 'boolean')
+    throw invalidOption('failOnOutboxWarnings', 'true or false', failOnOutboxWarnings)
+  // The copy keeps inherited members, such as an `outsideApis` that is a method of a class.
+  const startOptions: LocalCloudOptions = Object.hasOwn(options, 'failOnOutboxWarnings')
+    ? Object.setPrototypeOf(others, Object.getPrototypeOf(options))
+    : options
+  const base: TestAPI = failOnOutboxWarnings ? extendWithWarningCheck() : test
+  return base.extend<LocalCloudFixtures>({
+    cloudOptions: [startOptions, { scope: 'file' }],
     cloud: [
       async ({ cloudOptions }, use) => {
-        const cloud = await LocalCloud.start(cloudOptions)
+        const cloud = await runAsDeployment(() => LocalCloud.start(cloudOptions))
         try {
           await use(cloud)
         } finally {
