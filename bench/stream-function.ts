@@ -17,7 +17,8 @@ export async function streamFunction({ bundler, log, isTiny }: BenchRun): Promis
   // The stub remembers no key, so each round publishes the batch again.
   const services = await startServices({ dynamodb: stubTable([]), latency: LATENCY })
   const entry = 'examples/recipes/stream-function/handler.ts'
-  const fn = await bundler.start({ entry, variables: functionVariables(services.endpoint) })
+  const variables = { ...functionVariables(services.endpoint), PUBLISHER_ID: 'bench' }
+  const fn = await bundler.start({ entry, variables })
   const size = isTiny ? 2 : BATCH_SIZE
 
   async function measure(items: number): Promise<{ rate: number; cpu: number }> {

@@ -2,9 +2,12 @@ import { setImmediate as turn } from 'node:timers/promises'
 import type { DynamoDBRecord } from 'aws-lambda'
 import type { Outbox } from 'serverless-outbox'
 import { recordOutbox } from 'serverless-outbox/testing'
-import { expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { eventsOf } from '../../examples/recipes/stream-function/events.js'
 import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
+
+beforeEach(() => void vi.stubEnv('PUBLISHER_ID', 'orders'))
+afterEach(() => void vi.unstubAllEnvs())
 
 /** An item's second change lists its keys in another order. */
 function change(item: string, number: number): DynamoDBRecord {
@@ -25,7 +28,7 @@ function setUp(failing?: string) {
     state.committed.push(id)
   }
   const publish = (records: DynamoDBRecord[]) =>
-    publishRecords(records, { outbox: { transact } as unknown as Outbox, name: 'orders', eventsOf })
+    publishRecords(records, { outbox: { transact } as unknown as Outbox, eventsOf })
   return { state, publish }
 }
 
@@ -54,9 +57,18 @@ it("stops at an item's failed record, and fails the batch once the other items a
 
 it('publishes a record once for each function that reads it, although they share an outbox', async () => {
   const { outbox, events } = recordOutbox()
-  for (const name of ['orders', 'invoices', 'orders'])
-    await publishRecords([change('a', 1)], { outbox, name, eventsOf })
+  for (const id of ['orders', 'invoices', 'orders']) {
+    vi.stubEnv('PUBLISHER_ID', id)
+    await publishRecords([change('a', 1)], { outbox, eventsOf })
+  }
   expect(events).toHaveLength(2)
+})
+
+it("refuses to run without its PUBLISHER_ID, because it could skip another function's records", async () => {
+  vi.stubEnv('PUBLISHER_ID', undefined)
+  const { state, publish } = setUp()
+  await expect(publish([change('a', 1)])).rejects.toThrow("fn.addEnvironment('PUBLISHER_ID', fn.node.addr)")
+  expect(state.committed).toEqual([])
 })
 
 it("refuses an enrichment's output without an eventID, whose records would all share one key", async () => {

@@ -7,4 +7,4 @@ const outbox = Outbox.fromEnvironment()
 
 /** An event source passes `Records`, and a Pipe passes a plain array. */
 export const handler = (input: DynamoDBStreamEvent | DynamoDBRecord[]): Promise<void> =>
-  publishRecords(Array.isArray(input) ? input : input.Records, { outbox, name: 'order-changes', eventsOf })
+  publishRecords(Array.isArray(input) ? input : input.Records, { outbox, eventsOf })

@@ -45,6 +45,7 @@ function synth(folder: string, release: Release): string {
   const add = (id: string, code: Code) => {
     const fn = addFunction(stack, id, folder, Duration.minutes(1))
     fn.addEnvironment('CODE', code).addEnvironment('TABLE', table.tableName)
+    fn.addEnvironment('PUBLISHER_ID', fn.node.addr)
     outbox?.grantWrite(fn)
     return fn
   }

@@ -43,14 +43,12 @@ const CODES = {
   skipping: ({ Records }: DynamoDBStreamEvent) =>
     publishRecords(Records, {
       outbox,
-      name: 'order-changes',
       eventsOf: (record) => (isPublished(record) ? [] : eventsOf(record)),
     }),
   /** Gets past a record whose event is too large. */
   corrected: ({ Records }: DynamoDBStreamEvent) =>
     publishRecords(Records, {
       outbox,
-      name: 'order-changes',
       eventsOf: (record) => (record.eventID === process.env['SKIPPED'] ? [] : eventsOf(record)),
     }),
   /** Stands in for a Pipe whose target is a function. */
