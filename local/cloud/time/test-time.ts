@@ -14,16 +14,18 @@ export interface TestTime {
   readonly pause: () => () => void
 }
 
-let current: TestTime | undefined
+/** The tests of earlier releases load this file twice: from the source, and as part of the build. */
+const CURRENT = Symbol.for(KEY)
+const globals = globalThis as { [CURRENT]?: TestTime }
 
 /** Applies to the local clouds that start from now on, and to their threads. */
 export function setTestTime(time: TestTime | undefined): void {
-  current = time
+  globals[CURRENT] = time
   setEnvironmentData(KEY, time?.shared)
 }
 
 export function getTestTime(): TestTime | undefined {
-  return current
+  return globals[CURRENT]
 }
 
 /** The part of the test's time that every thread has. */

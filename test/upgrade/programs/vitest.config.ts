@@ -1,9 +1,9 @@
 // Runs the examples and the public API's tests of every recorded release against today's build: `npm run test:releases`.
-import { rmSync } from 'node:fs'
+import { existsSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { defineConfig, type TestProjectInlineConfiguration, type ViteUserConfig } from 'vitest/config'
-import main from '../../../vitest.config.js'
+import main, { TIMEOUTS } from '../../../vitest.config.js'
 import { RELEASES } from '../../support/earlier-releases.js'
 import { needsOwnProcess, testFiles } from '../../support/runner/test-files.js'
 import { checkOutPrograms } from './check-out-programs.js'
@@ -43,20 +43,20 @@ function projects(
   if (isNewestOnly && !isNewest) return []
   const tests = all.filter((path) => !runsElsewhere(path, root, today, later))
   const mocking = tests.filter((path) => needsOwnProcess(join(root, path)))
+  const setUps = ['leave-nothing-behind', 'compile-cache', 'seed', 'quick-synths', 'quick-cold-starts']
+  // The tests of releases before 0.14.0 expect the real time.
+  if (existsSync(join(root, 'test/support/runner/start-time.ts'))) setUps.push('start-time')
   const settings = {
     root,
     provide: { releases: releases.map((release) => ({ version: release.version, folder: release.root })) },
     // The release's folder has a new path each time, so cached bundles would only pile up.
     env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
     execArgv: main.test?.execArgv,
-    setupFiles: ['leave-nothing-behind', 'compile-cache', 'seed', 'quick-synths', 'quick-cold-starts'].map(
-      (name) => here(`../../support/runner/${name}.ts`),
-    ),
+    setupFiles: setUps.map((name) => here(`../../support/runner/${name}.ts`)),
     // Node loads the build itself, as it does from a user's node_modules.
     server: { deps: { external: [here('../../../dist/')] } },
     maxWorkers: 2,
-    testTimeout: 120_000,
-    hookTimeout: 120_000,
+    ...TIMEOUTS,
   }
   // That file compiles the programs of all releases, and compares their exports.
   const include = isNewest ? [...tests, here('exports.release.ts')] : tests
