@@ -33,7 +33,7 @@ export function checkOutPrograms(version: string): string {
   rmSync(join(folder, 'package.json'))
   const { compilerOptions: released, exclude } = json('tsconfig.json')
   const { paths: _, ...compilerOptions } = released
-  const include = ['examples', 'exports*.ts']
+  const include = ['examples', 'exports*.ts', 'test/upgrade/programs/spread-props.ts']
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include, exclude }))
 
   // Some of the release's tests read a still earlier release from the history.

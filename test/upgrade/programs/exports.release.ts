@@ -22,8 +22,11 @@ it.for(releases)("the tests of $version get today's code for every public name",
   }
 })
 
-it.for(releases)("the examples and exports of $version compile against today's types", ({ folder }) => {
-  const tsc = join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc')
-  const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' })
-  expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
-})
+it.for(releases)(
+  "the examples, exports and shared props of $version compile against today's types",
+  ({ folder }) => {
+    const tsc = join(createRequire(import.meta.url).resolve('typescript/package.json'), '../bin/tsc')
+    const { status, stdout } = spawnSync(process.execPath, [tsc, '-p', folder], { encoding: 'utf8' })
+    expect({ status, stdout }).toEqual({ status: 0, stdout: '' })
+  },
+)
