@@ -96,7 +96,7 @@ export const tableStream: Check = {
       ? ok(`with ${stream.StreamViewType}`)
       : problem(
           `The stream has ${stream.StreamViewType}, without new images, so the relay cannot read the events`,
-          'dynamoStream: StreamViewType.NEW_IMAGE on the table',
+          'dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES on the table; that replaces the stream, so its other readers need the new ARN, and can miss changes',
         )
   },
 }

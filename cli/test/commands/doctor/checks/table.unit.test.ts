@@ -112,3 +112,10 @@ it.each<[string, string, Deployment, string]>([
     { check, result: 'problem', what, mend: expect.any(String) },
   ])
 })
+
+it("the fix for a stream without new images keeps other readers' old images, and says that it replaces the stream", async () => {
+  const table = { StreamSpecification: { StreamEnabled: true, StreamViewType: 'OLD_IMAGE' } } as const
+  expect(await runCheck('stream', { table })).toMatchObject([
+    { mend: expect.stringMatching(/NEW_AND_OLD_IMAGES.*replaces the stream/) },
+  ])
+})
