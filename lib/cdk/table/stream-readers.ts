@@ -17,7 +17,7 @@ export function streamReaderWarnings(outbox: IConstruct, table: ITable, streamAr
 
 /**
  * At synth, names each reader of the table's stream that gets our items. The note is on the reader, so it appears once
- * even if the outbox and many inboxes share the table. It is no warning, because the reader's code may skip those items.
+ * even if the outbox and many inboxes share the table. It is not a warning, because the reader's code may skip those items.
  */
 export function noteSharedStream(scope: IConstruct, table: ITable, streamArn?: string): void {
   scope.node.addValidation({
