@@ -3,7 +3,7 @@ import type { DynamoDBRecord } from 'aws-lambda'
 import type { Outbox } from 'serverless-outbox'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { eventsOf } from '../../examples/recipes/stream-function/events.js'
+import { eventsOf, orderChanged } from '../../examples/recipes/stream-function/events.js'
 import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
 
 beforeEach(() => void vi.stubEnv('PUBLISHER_ID', 'orders'))
@@ -53,6 +53,24 @@ it("stops at an item's failed record, and fails the batch once the other items a
     expect.arrayContaining([expect.stringContaining('transact')]),
   )
   expect(String(log.mock.calls)).not.toContain('ada@')
+})
+
+it("names an invalid event's type and field in the log, but not its value", async () => {
+  const log = vi.spyOn(console, 'error').mockImplementation(() => {})
+  const data = { orderId: ['ada@example.com'] as never }
+  const invalid = () => [orderChanged.create({ aggregateId: 'a', data })]
+  await expect(publishRecords([change('a', 1)], { ...recordOutbox(), eventsOf: invalid })).rejects.toThrow()
+  expect(log.mock.lastCall?.[0]).toBe(
+    'Could not publish the record a/1: INVALID_EVENT OrderChanged data.orderId',
+  )
+  expect(String(log.mock.calls)).not.toContain('ada@')
+})
+
+it('fails the batch if `eventsOf` returns an event without a list, instead of skipping it', async () => {
+  const log = vi.spyOn(console, 'error').mockImplementation(() => {})
+  const single = (record: DynamoDBRecord) => eventsOf(record)[0] as never
+  await expect(publishRecords([change('a', 1)], { ...recordOutbox(), eventsOf: single })).rejects.toThrow()
+  expect(log.mock.lastCall?.[0]).toBe('Could not publish the record a/1: TypeError')
 })
 
 it('publishes a record once for each function that reads it, although they share an outbox', async () => {

@@ -21,7 +21,7 @@ export async function publishRecords(
       // The key outlasts the stream, which keeps a record for a day.
       const idempotency = { key: `${publisherId}:${record.eventID}`, input: null, ttlSeconds: 2 * 86_400 }
       try {
-        const events = await eventsOf(record)
+        const events = [...(await eventsOf(record))] // throws if it is not a list
         if (events.length > 0) await outbox.transact((tx) => tx.publish(...events), { idempotency })
       } catch (error) {
         throw logFailure(record, error)
@@ -41,10 +41,11 @@ function groupByItem(records: DynamoDBRecord[]): Iterable<DynamoDBRecord[]> {
   return groups.values()
 }
 
-/** An error's message can quote the item, so the log only gets its code and its stack's frames. */
+/** An error's message can quote the item, so the log only gets its code, the event's field, and the stack's frames. */
 function logFailure({ eventID }: DynamoDBRecord, error: unknown): Error {
   const { name, stack } = Object(error)
-  const message = `Could not publish the record ${eventID}: ${isOutboxError(error) ? error.code : name}`
+  const facts = isOutboxError(error) ? [error.code, error.details.eventType, error.details.path] : [name]
+  const message = `Could not publish the record ${eventID}: ${facts.filter(Boolean).join(' ')}`
   console.error(message, String(stack).match(/^ {4}at .*/gm))
   return new Error(message)
 }

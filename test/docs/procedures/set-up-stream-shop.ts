@@ -55,7 +55,7 @@ function synth(folder: string, release: Release): string {
     const reader = add('Reader', release.reader)
     reader.addEnvironment('BUS', eventBus.eventBusName).addEnvironment('SKIPPED', skipped)
     reader.addEventSource(new DynamoEventSource(table, { startingPosition: start, retryAttempts }))
-    if (release.reader === 'putEvents') eventBus.grantPutEventsTo(reader)
+    eventBus.grantPutEventsTo(reader)
     if (outbox !== undefined) addIteratorAgeAlarm(reader, new Topic(stack, 'Alarms'))
     if (release.hasTarget) {
       const target = add('Target', 'recipe')
