@@ -2,7 +2,7 @@
 // running. If no test is running, or several are, the warning fails the file, so that no innocent test gets the blame.
 //
 // This wraps `process.emitWarning`. A `warning` listener would hear of a warning one tick later, and not at all if a
-// set-up file has silenced that function. Node's `--no-warnings` does not affect the calls.
+// set-up file has silenced that function. The test's own `--no-warnings` does not affect the calls.
 
 import { type TestAPI, type TestContext, test } from 'vitest'
 
@@ -16,22 +16,19 @@ const testWarnings: WeakMap<Task, Set<string>> = new WeakMap()
 let deployments: number = 0
 
 interface WarningFixtures {
-  /** Puts the wrapper back, if a mock of `process.emitWarning` has replaced it. */
-  readonly outboxWarningsOfFile: () => void
+  readonly outboxWarningsOfFile: undefined
   readonly outboxWarningsOfTest: undefined
 }
 
 /** Returns vitest's `test` with two automatic fixtures. Add the cloud after them, so that they see it start and stop. */
 export function extendWithWarningCheck(): TestAPI {
+  // The file's fixture starts only with its first test, which is too late for a warning in `beforeAll`.
+  let unwrap = wrapEmitWarning()
   const extended: unknown = test.extend<WarningFixtures>({
     outboxWarningsOfFile: [
       // biome-ignore lint/correctness/noEmptyPattern: vitest reads a fixture's dependencies from this pattern
       async ({}, use) => {
-        let unwrap = wrapEmitWarning()
-        await use(() => {
-          unwrap()
-          unwrap = wrapEmitWarning()
-        })
+        await use(undefined)
         unwrap()
         const warnings = [...fileWarnings]
         fileWarnings.clear()
@@ -40,8 +37,10 @@ export function extendWithWarningCheck(): TestAPI {
       { scope: 'file', auto: true },
     ],
     outboxWarningsOfTest: [
-      async ({ outboxWarningsOfFile: wrapAgain, task, onTestFinished }, use) => {
-        wrapAgain()
+      async ({ outboxWarningsOfFile: _, task, onTestFinished }, use) => {
+        // A mock of `process.emitWarning` may have replaced the wrapper.
+        unwrap()
+        unwrap = wrapEmitWarning()
         runningTests.add(task)
         // This runs after `afterEach` and the other fixtures' cleanup. Vitest adds its error to the test's own.
         onTestFinished(() => finishTest(task))

@@ -26,7 +26,7 @@ const folder = await mkdtemp(join(tmpdir(), 'warnings-'))
 afterAll(() => Promise.all([assembly.remove(), rm(folder, { recursive: true, force: true })]))
 
 const HEAD = `
-import { afterAll, afterEach, beforeEach, describe, expect, vi } from 'vitest'
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, vi } from 'vitest'
 import { localCloudTest } from ${JSON.stringify(pathOf('local/vitest/index.ts'))}
 const assembly = ${JSON.stringify(assembly.directory)}
 const warn = (name) => process.emitWarning('Text of ' + name, { type: 'OutboxWarning', code: 'OUTBOX_' + name })
@@ -56,7 +56,7 @@ const FILES: Readonly<Record<string, string>> = {
       get seed() { if (isDeploying) warn('DEPLOYMENT'); return 7 }
     }
     const test = localCloudTest(new Options())
-    beforeEach(() => {})
+    beforeAll(() => warn('BEFORE_ALL'))
     test('first', ({ cloud }) => { isDeploying = false; expect(cloud.seed).toBe(7) })
     const started = {}
     const hasStarted = new Promise((resolve) => { started.resolve = resolve })
@@ -162,7 +162,8 @@ it('a warning that belongs to no single test fails the file, and none of its tes
   expect(statusesOf('file')).toEqual(['passed', 'passed', 'passed', 'skipped'])
   expect(resultOf('file').status).toBe('failed')
   expect(resultOf('file').message.split('\n')).toEqual([
-    'This file got 4 warnings, and `failOnOutboxWarnings` is set:',
+    'This file got 5 warnings, and `failOnOutboxWarnings` is set:',
+    '- Outside the tests of `localCloudTest`: [OUTBOX_BEFORE_ALL] Text of BEFORE_ALL',
     '- During the deployment: [OUTBOX_DEPLOYMENT] Text of DEPLOYMENT',
     "- During the concurrent tests 'left', 'right': [OUTBOX_CONCURRENT] Text of CONCURRENT",
     "- During the skipped test 'skipped': [OUTBOX_SKIPPED] Text of SKIPPED",
