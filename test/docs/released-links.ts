@@ -135,4 +135,9 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/unit-of-work.md#mistakes-to-avoid',
     'docs/verify.md#a-consumer-on-another-bus',
   ],
+  '0.14.0': [
+    'docs/batches.md',
+    'docs/batches.md#call-a-bulk-api',
+    'docs/guide/02-write.md#three-rules-for-the-table',
+  ],
 }
