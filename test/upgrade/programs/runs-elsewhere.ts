@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
-import { transformSync } from 'esbuild'
+import { type TransformOptions, transformSync } from 'esbuild'
 
 /** Today's tree, or a release's. */
 export interface Checkout {
@@ -40,12 +40,19 @@ function exampleOf(test: string): string | undefined {
   return name && join('examples', name)
 }
 
+const TRANSFORM: TransformOptions = {
+  loader: 'ts',
+  minifyWhitespace: true,
+  // The NestJS example has decorators on parameters.
+  tsconfigRaw: { compilerOptions: { experimentalDecorators: true } },
+}
+
 const codeByText = new Map<string, string>()
 
 /** The code of a file, without its imports, comments and types. */
 function readCode(file: string): string {
   const text = readFileSync(file, 'utf8').replaceAll(/^import [^']+'.+'\n/gm, '')
-  const code = codeByText.get(text) ?? transformSync(text, { loader: 'ts', minifyWhitespace: true }).code
+  const code = codeByText.get(text) ?? transformSync(text, TRANSFORM).code
   codeByText.set(text, code)
   return code
 }
