@@ -13,8 +13,8 @@ export interface LocalCloudTestOptions extends LocalCloudOptions {
    * Each warning appears only once, so only the first test that runs into a mistake fails. Work that a test leaves
    * unfinished can fail a later test, so advance the clock before a test ends.
    *
-   * It misses a warning from before the call of `localCloudTest`, from a function with `--no-warnings`, and from a test
-   * that replaces `process.emitWarning`, also in `beforeEach`.
+   * It misses a warning from before the call of `localCloudTest`, and one that a function's own `--no-warnings` or
+   * `--disable-warning` hides. In the test's process, neither those flags nor a mock of `process.emitWarning` hide one.
    *
    * @default false
    */

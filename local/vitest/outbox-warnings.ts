@@ -1,10 +1,11 @@
 // Turns `OUTBOX_` warnings into failures. A warning does not say which test caused it, so it belongs to the test that is
 // running. If no test is running, or several are, the warning fails the file, so that no innocent test gets the blame.
 //
-// This wraps `process.emitWarning`. A `warning` listener would hear of a warning one tick later, and not at all if a
-// set-up file has silenced that function. The test's own `--no-warnings` does not affect the calls.
+// The warnings come from an internal channel, so a mock of `process.emitWarning` cannot hide one, and neither can the
+// test's own `--no-warnings`.
 
 import { type TestAPI, type TestContext, test } from 'vitest'
+import { type OutboxWarning, warningChannel } from '../cloud/core/outbox-warnings.js'
 
 type Task = TestContext['task']
 
@@ -23,13 +24,16 @@ interface WarningFixtures {
 /** Returns vitest's `test` with two automatic fixtures. Add the cloud after them, so that they see it start and stop. */
 export function extendWithWarningCheck(): TestAPI {
   // The file's fixture starts only with its first test, which is too late for a warning in `beforeAll`.
-  let unwrap = wrapEmitWarning()
+  let stopRecording = recordWarnings()
   const extended: unknown = test.extend<WarningFixtures>({
     outboxWarningsOfFile: [
       // biome-ignore lint/correctness/noEmptyPattern: vitest reads a fixture's dependencies from this pattern
       async ({}, use) => {
+        // Without isolation, several files can share this `test`, and the file before has stopped the recording.
+        stopRecording()
+        stopRecording = recordWarnings()
         await use(undefined)
-        unwrap()
+        stopRecording()
         const warnings = [...fileWarnings]
         fileWarnings.clear()
         assertNoWarnings('This file', warnings)
@@ -38,9 +42,6 @@ export function extendWithWarningCheck(): TestAPI {
     ],
     outboxWarningsOfTest: [
       async ({ outboxWarningsOfFile: _, task, onTestFinished }, use) => {
-        // A mock of `process.emitWarning` may have replaced the wrapper.
-        unwrap()
-        unwrap = wrapEmitWarning()
         runningTests.add(task)
         // This runs after `afterEach` and the other fixtures' cleanup. Vitest adds its error to the test's own.
         onTestFinished(() => finishTest(task))
@@ -62,24 +63,14 @@ export async function runAsDeployment<T>(deploy: () => Promise<T>): Promise<T> {
   }
 }
 
-/** Returns a function that removes the wrapper. It is a proxy, so that a user's spy still looks like a spy. */
-function wrapEmitWarning(): () => void {
-  const original = process.emitWarning
-  let isActive = true
-  const wrapper = new Proxy(original, {
-    apply: (target, self, args: [string | Error, { readonly code?: unknown }?]) => {
-      const [warning, options] = args
-      const code = options?.code
-      if (isActive && typeof code === 'string' && code.startsWith('OUTBOX_'))
-        recordWarning(`[${code}] ${typeof warning === 'string' ? warning : warning.message}`)
-      return Reflect.apply(target, self, args)
-    },
-  })
-  process.emitWarning = wrapper
-  return () => {
-    isActive = false
-    if (process.emitWarning === wrapper) process.emitWarning = original
+/** Returns a function that stops the recording. */
+function recordWarnings(): () => void {
+  const onWarning = (warning: unknown): void => {
+    const { code, message } = warning as OutboxWarning
+    if (code.startsWith('OUTBOX_')) recordWarning(`[${code}] ${message}`)
   }
+  warningChannel.subscribe(onWarning)
+  return () => warningChannel.unsubscribe(onWarning)
 }
 
 function recordWarning(warning: string): void {

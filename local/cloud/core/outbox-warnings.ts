@@ -1,14 +1,23 @@
 // A test's output shows neither a function's log nor `cloud.warnings()`, but it shows the warnings of its own process.
 
+import { type Channel, channel } from 'node:diagnostics_channel'
+
 /** Read from the log, so that a warning which the function has disabled stays hidden. */
 const LOGGED_WARNING = /^\(node:\d+\) \[(OUTBOX_\w+)\] OutboxWarning: (.+?)\.?$/
 
-/** @param message names the function, and has no full stop at its end */
-export function emitOutboxWarning(code: string, message: string): void {
-  process.emitWarning(
-    `${message}. If you meant it, add \`--disable-warning=${code}\` to this function's NODE_OPTIONS.`,
-    { type: 'OutboxWarning', code },
-  )
+/** The library publishes its own warnings on this channel too, in lib/util/warn-once.ts. */
+export const warningChannel: Channel = channel('serverless-outbox.warning')
+
+export interface OutboxWarning {
+  readonly code: string
+  readonly message: string
+}
+
+/** @param text names the function, and has no full stop at its end */
+export function emitOutboxWarning(code: string, text: string): void {
+  const message = `${text}. If you meant it, add \`--disable-warning=${code}\` to this function's NODE_OPTIONS.`
+  warningChannel.publish({ code, message } satisfies OutboxWarning)
+  process.emitWarning(message, { type: 'OutboxWarning', code })
 }
 
 type OnLogLine = (logged: { readonly functionName: string; readonly line: string }) => void

@@ -28,8 +28,9 @@ afterAll(() => Promise.all([assembly.remove(), rm(folder, { recursive: true, for
 const HEAD = `
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, vi } from 'vitest'
 import { localCloudTest } from ${JSON.stringify(pathOf('local/vitest/index.ts'))}
+import { warnOnce } from ${JSON.stringify(pathOf('lib/util/warn-once.ts'))}
 const assembly = ${JSON.stringify(assembly.directory)}
-const warn = (name) => process.emitWarning('Text of ' + name, { type: 'OutboxWarning', code: 'OUTBOX_' + name })
+const warn = (name) => warnOnce('OUTBOX_' + name, 'Text of ' + name)
 `
 
 const FILES: Readonly<Record<string, string>> = {
@@ -66,20 +67,22 @@ const FILES: Readonly<Record<string, string>> = {
     test('skipped', ({ skip }) => { warn('SKIPPED'); skip() })
     afterAll(() => warn('AFTER_ALL'))`,
   mocked: `
-    const test = localCloudTest({ failOnOutboxWarnings: true })
-    vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
-    test('silenced', () => { warn('SILENCED'); expect(process.emitWarning).toHaveBeenCalledOnce() })
-    test('restores', () => { vi.restoreAllMocks() })
-    test('restored', () => warn('RESTORED'))`,
+    const test = localCloudTest({ assembly, failOnOutboxWarnings: true })
+    beforeEach(() => { vi.spyOn(process, 'emitWarning').mockImplementation(() => {}) })
+    afterEach(() => { vi.restoreAllMocks() })
+    test('own process', () => { warn('SILENCED'); expect(process.emitWarning).toHaveBeenCalledOnce() })
+    test('function', async ({ cloud }) => { await cloud.invoke('Worker', { code: 'OUTBOX_SILENCED_FUNCTION' }) })
+    test('clean', () => {})`,
+  // Whichever of these two runs second gets a `test` that has already served a file.
+  'shared-1': `import { test } from './shared.js'\ntest('shared', () => warn('SHARED_1'))`,
+  'shared-2': `import { test } from './shared.js'\ntest('shared', () => warn('SHARED_2'))`,
   off: `
-    const original = process.emitWarning
     const options = { assembly }
     localCloudTest(options)('default', ({ cloud, cloudOptions }) => {
-      warn('IGNORED')
-      expect(process.emitWarning).toBe(original)
+      warn('BY_DEFAULT')
       expect(cloudOptions).toBe(options)
     })
-    localCloudTest({ assembly, failOnOutboxWarnings: false })('false', ({ cloud }) => warn('IGNORED'))`,
+    localCloudTest({ assembly, failOnOutboxWarnings: false })('false', ({ cloud }) => warn('SWITCHED_OFF'))`,
 }
 
 let report: JsonTestResults
@@ -88,7 +91,9 @@ beforeAll(async () => {
   await symlink(pathOf('node_modules'), join(folder, 'node_modules'), 'junction')
   for (const [name, code] of Object.entries(FILES))
     await writeFile(join(folder, `${name}.test.js`), HEAD + code)
-  // One process runs all files, so a wrapper or a warning that a file leaves behind would show in the next.
+  const shared = 'export const test = localCloudTest({ failOnOutboxWarnings: true })'
+  await writeFile(join(folder, 'shared.js'), HEAD + shared)
+  // One process runs all files, so a subscriber or a warning that a file leaves behind would show in the next.
   const flags = ['--no-isolate', '--maxWorkers=1', '--no-cache', '--testTimeout=120000']
   const args = [
     pathOf('node_modules/vitest/vitest.mjs'),
@@ -171,9 +176,14 @@ it('a warning that belongs to no single test fails the file, and none of its tes
   ])
 })
 
-it('a mock of `process.emitWarning` from before the test keeps working, and hides no warning', () => {
-  expect(errorsOf('mocked', 'silenced')).toEqual([expect.stringContaining('OUTBOX_SILENCED')])
-  expect(errorsOf('mocked', 'restored')).toEqual([expect.stringContaining('OUTBOX_RESTORED')])
+it('a mock of `process.emitWarning` keeps working, and hides no warning', () => {
+  expect(statusesOf('mocked')).toEqual(['failed', 'failed', 'passed'])
+  expect(errorsOf('mocked', 'own process')).toEqual([expect.stringContaining('[OUTBOX_SILENCED]')])
+  expect(errorsOf('mocked', 'function')).toEqual([expect.stringContaining('[OUTBOX_SILENCED_FUNCTION]')])
+})
+
+it.each([1, 2])('a `test` that two files import checks file %i', (number) => {
+  expect(errorsOf(`shared-${number}`, 'shared')).toEqual([expect.stringContaining(`OUTBOX_SHARED_${number}`)])
 })
 
 it('without the option, a warning fails nothing', () => {
