@@ -3,6 +3,7 @@
 import { readFileSync } from 'node:fs'
 import { CloudWatch } from '@aws-sdk/client-cloudwatch'
 import { StartingPosition } from 'aws-cdk-lib/aws-lambda'
+import type { ResourceChange } from 'serverless-outbox/local'
 import { describe, expect, it } from 'vitest'
 import { READER, type Release, type StreamShop, setUpStreamShop } from './set-up-stream-shop.js'
 
@@ -11,6 +12,7 @@ const OLD: Release = {
   reader: 'putEvents',
   writers: ['oldWriter', 'oldWriter'],
   hasOutbox: false,
+  mayPutEvents: true,
   retryAttempts: 3,
 }
 const PREPARED: Release = { ...OLD, hasOutbox: true, retryAttempts: undefined }
@@ -136,6 +138,13 @@ describe("the page's steps", () => {
     expect(shop.count()).toEqual(EXACT)
   })
 
+  it('need no `grantPutEventsTo` once the function publishes through the outbox', async () => {
+    const shop = await setUpStreamShop({ ...PREPARED, reader: 'recipe', mayPutEvents: false })
+    await shop.sell()
+    await shop.cloud.clock.advance('1m')
+    expect(shop.count()).toEqual(EXACT)
+  })
+
   it('get past an event that is too large, after the alarm has fired and the log has named its record', async () => {
     const shop = await setUpStreamShop({ ...PREPARED, reader: 'recipe' })
     const { cloud } = shop
@@ -161,6 +170,19 @@ describe('the mistakes that the page warns of', () => {
     const shop = await setUpStreamShop(PREPARED)
     await deployWithoutTraffic(shop, { writers: ['convertedWriter', 'oldWriter'] })
     expect(shop.count()).toEqual({ lost: 0, doubled: 2 })
+  })
+
+  it('removing `grantPutEventsTo` together with old code that only logs its errors loses events', async () => {
+    const shop = await setUpStreamShop({ ...PREPARED, reader: 'putEventsOrLog' })
+    const onChange = async ({ type }: ResourceChange) => {
+      if (type !== 'AWS::IAM::Policy') return
+      await shop.sell()
+      await shop.cloud.clock.advance('5s')
+    }
+    await shop.deploy({ reader: 'recipe', mayPutEvents: false }, { onChange })
+    await shop.sell()
+    await shop.cloud.clock.advance('1m')
+    expect(shop.count()).toEqual({ lost: 4, doubled: 0 })
   })
 
   it('`retryAttempts` loses the events of five minutes of throttling', async () => {

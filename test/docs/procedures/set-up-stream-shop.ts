@@ -8,6 +8,7 @@ import { StartingPosition } from 'aws-cdk-lib/aws-lambda'
 import { DynamoEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import type { DeployOptions } from 'serverless-outbox/local'
 import { expect, onTestFinished } from 'vitest'
 import { addFunction } from '../../../cli/test/commands/set-up.js'
 import { addIteratorAgeAlarm } from '../../../examples/recipes/stream-function/add-alarm.js'
@@ -23,6 +24,8 @@ export interface Release {
   readonly reader: Code | undefined
   readonly writers: readonly [Code, Code]
   readonly hasOutbox: boolean
+  /** Whether the reader has `grantPutEventsTo`. */
+  readonly mayPutEvents: boolean
   readonly retryAttempts?: number | undefined
   readonly start?: StartingPosition
   /** The function that a Pipe can have as its target. */
@@ -55,7 +58,7 @@ function synth(folder: string, release: Release): string {
     const reader = add('Reader', release.reader)
     reader.addEnvironment('BUS', eventBus.eventBusName).addEnvironment('SKIPPED', skipped)
     reader.addEventSource(new DynamoEventSource(table, { startingPosition: start, retryAttempts }))
-    eventBus.grantPutEventsTo(reader)
+    if (release.mayPutEvents) eventBus.grantPutEventsTo(reader)
     if (outbox !== undefined) addIteratorAgeAlarm(reader, new Topic(stack, 'Alarms'))
     if (release.hasTarget) {
       const target = add('Target', 'recipe')
@@ -86,9 +89,9 @@ export async function setUpStreamShop(first: Release) {
     }
   }
 
-  async function deploy(changes: Partial<Release>): Promise<void> {
+  async function deploy(changes: Partial<Release>, options?: DeployOptions): Promise<void> {
     release = { ...release, ...changes }
-    await cloud.deploy(synth(folder, release))
+    await cloud.deploy(synth(folder, release), options)
   }
 
   return {

@@ -38,6 +38,7 @@ const CODES = {
     }),
   writerWithoutOwnItem: (change: Change) => save({ status: change.status }, change),
   putEvents: ({ Records }: DynamoDBStreamEvent) => putEvents(Records),
+  putEventsOrLog: ({ Records }: DynamoDBStreamEvent) => putEvents(Records).catch(console.error),
   recipe: async (input: DynamoDBStreamEvent) =>
     (await import('../../../examples/recipes/stream-function/handler.js')).handler(input),
   skipping: ({ Records }: DynamoDBStreamEvent) =>
