@@ -3,11 +3,10 @@ import { CfnGlobalTable, CfnTable, type ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IConstruct } from 'constructs'
 import type { KeyNames } from '../../environment.js'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
-import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
+import { proposedTtlAttribute, ttlCaution, USE_OWN_TABLE, VIEW_TYPE_CAUTION } from '../../table-advice.js'
 import { finalProperty } from '../synth/final-values.js'
 import { isResource, resourceOf } from '../synth/resource-type.js'
 import { addWarnings, overrideWarnings } from '../synth/validation.js'
-import { USE_OWN_TABLE, VIEW_TYPE_CAUTION } from './stream-advice.js'
 
 /**
  * Checks a table of this app at synth. An override can add what is missing. An override that breaks the table only

@@ -1,8 +1,7 @@
 import { Token } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX } from '../../store/layout.js'
-import { proposedTtlAttribute, ttlCaution } from '../../table-advice.js'
-import { USE_OWN_TABLE, VIEW_TYPE_CAUTION } from './stream-advice.js'
+import { proposedTtlAttribute, ttlCaution, USE_OWN_TABLE, VIEW_TYPE_CAUTION } from '../../table-advice.js'
 
 /**
  * The features of an imported table. The CDK cannot inspect the table, so you declare them. If one is missing,

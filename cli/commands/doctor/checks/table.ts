@@ -11,6 +11,7 @@ import {
   type TableRisk,
   type TableShape,
   ttlCaution,
+  VIEW_TYPE_CAUTION,
 } from '../../../../lib/table-advice.js'
 import { tableKeyNames } from '../../shared/aws/table-keys.js'
 import { type Answer, type Check, ok, problem, unknown } from '../check.js'
@@ -96,7 +97,7 @@ export const tableStream: Check = {
       ? ok(`with ${stream.StreamViewType}`)
       : problem(
           `The stream has ${stream.StreamViewType}, without new images, so the relay cannot read the events`,
-          'dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES on the table; that replaces the stream, so its other readers need the new ARN, and can miss changes',
+          `dynamoStream: StreamViewType.NEW_AND_OLD_IMAGES on the table. ${VIEW_TYPE_CAUTION}`,
         )
   },
 }
