@@ -3,22 +3,16 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { ScanCommand } from '@aws-sdk/client-dynamodb'
-import { buildSync } from 'esbuild'
 import { afterAll, expect, it } from 'vitest'
 import { expectPaced, setUp, TWO_A_MINUTE } from '../local-cloud/rate-limit/set-up.js'
+import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { checkOut, releaseConstructs } from '../support/earlier-releases.js'
 
 const folder = checkOut('0.13.0', ['lib'])
 afterAll(() => rmSync(folder, { recursive: true }))
 const code = join(folder, 'code')
-buildSync({
-  entryPoints: [join(import.meta.dirname, '../local-cloud/rate-limit/mailer.ts')],
-  outfile: join(code, 'index.cjs'),
-  alias: { 'serverless-outbox': join(folder, 'lib/index.ts') },
-  bundle: true,
-  minify: true,
-  platform: 'node',
-  mainFields: ['module', 'main'],
+bundleFunction('test/local-cloud/rate-limit/mailer.ts', code, {
+  'serverless-outbox': join(folder, 'lib/index.ts'),
 })
 
 const { cloud, clients, provider, assembly, publish, untilSent, countLeft } = await setUp({

@@ -8,22 +8,27 @@ const ROOT = resolve(import.meta.dirname, '../../..')
 /** The path of a file, or TypeScript code with the folder that its imports start from. */
 type Source = string | { readonly contents: string; readonly resolveDir: string }
 
+type Alias = Readonly<Record<string, string>>
+
 /**
  * Bundles a function's code with the SDK, as `index.cjs` in the folder. The bundle is as small as possible, because every
  * cold start reads it. Tests with the same source share one build.
+ *
+ * @param alias the files that replace packages, by the package's name
  */
-export function bundleFunction(source: Source, folder: string): void {
-  const cache = new BundleCache(ROOT, ['function', source])
-  const { code } = cache.read<'code'>() ?? build(source, cache)
+export function bundleFunction(source: Source, folder: string, alias: Alias = {}): void {
+  const cache = new BundleCache(ROOT, ['function', source, alias])
+  const { code } = cache.read<'code'>() ?? build(source, alias, cache)
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, 'index.cjs'), code)
 }
 
-function build(source: Source, cache: BundleCache): { readonly code: Uint8Array } {
+function build(source: Source, alias: Alias, cache: BundleCache): { readonly code: Uint8Array } {
   const { outputFiles, metafile } = buildSync({
     ...(typeof source === 'string' ? { entryPoints: [source] } : { stdin: { ...source, loader: 'ts' } }),
     absWorkingDir: ROOT,
     tsconfig: 'tsconfig.json',
+    alias,
     bundle: true,
     minify: true,
     platform: 'node',
