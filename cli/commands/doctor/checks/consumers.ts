@@ -41,6 +41,10 @@ const RUNBOOK = {
   crashing: 'docs/operations.md#consumer-crashing',
 } as const
 
+/** No metric tells a pause from a failure, and `doctor` may not read logs, so the operator has to look. */
+const PAUSE_ADVICE =
+  'If a line says "paused its rate limit", it names the event that caused a pause. Any consumer of the limit can log it'
+
 /** Reports nothing for an outbox without consumers. */
 export const consumerMessages: Check = {
   name: 'consumers',
@@ -158,7 +162,7 @@ export async function backlogOf(
     const gap = highest(recent.gap)
     const [crashes, throttles] = [sumValues(recent.crashes), sumValues(recent.throttles)]
     // The last sign chooses the runbook's section, because it can explain those before it.
-    const signs = [
+    const signs: Sign[] = [
       ...findWaitSigns(consumer, recent),
       {
         isSeen: gap > LONG_WAIT,
@@ -181,7 +185,11 @@ export async function backlogOf(
     const filter = isStuck ? '{ $.outcome = "stuck" }' : undefined
     const log =
       (await suggestLogCommand(context.clients, consumer.functionName, filter)) ?? "read its handler's log"
-    const mend = `${isStuck ? unstickAdvice(log, consumer.name, context.isForeign) : log}; ${last.runbook}`
+    const advice = [
+      isStuck ? unstickAdvice(log, consumer.name, context.isForeign) : log,
+      ...(signs.some(({ mayBePause }) => mayBePause) ? [PAUSE_ADVICE] : []),
+    ]
+    const mend = `${advice.join('. ')}; ${last.runbook}`
     return [unknown(`${backlog}. In the last ${LOOK_BACK} minutes, ${seen}`, mend), ...withoutTurn]
   } catch (error) {
     if (context.isForeign && isDenied(error))
@@ -196,9 +204,11 @@ interface Sign {
   readonly isSeen: boolean
   readonly text: string
   readonly runbook: string
+  /** Whether renewed pauses of a rate limit give this sign too. */
+  readonly mayBePause?: boolean
 }
 
-/** With a rate limit, a long wait does not indicate a failure. Only the age of a retry does. */
+/** With a rate limit, a long wait does not indicate a failure. Only the age of a retry does, which also counts long pauses. */
 function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest }: RecentMetrics): Sign[] {
   if (!hasRateLimit) {
     const age = highest([...retried, ...oldest])
@@ -213,8 +223,9 @@ function findWaitSigns({ hasRateLimit }: ConsumerStatus, { retried, oldest }: Re
     },
     {
       isSeen: failed > LONG_WAIT,
-      text: `one had been failing for ${ageText(failed)}`,
+      text: `one had been failing for ${ageText(failed)}, or a handler kept pausing the rate limit`,
       runbook: RUNBOOK.failing,
+      mayBePause: true,
     },
   ]
 }
@@ -237,7 +248,7 @@ async function findWithoutTurn(
   return [
     unknown(
       `${backlog}. In the last ${ageText(seconds)}, its rate limit had no turn for an event ${plural(sumValues(noTurn), 'time')}`,
-      `${log}, to see whether the limit's table fails; ${RUNBOOK.stalled}`,
+      `${log}, to see whether a handler has paused the limit, or the limit's table fails. ${PAUSE_ADVICE}; ${RUNBOOK.stalled}`,
     ),
   ]
 }

@@ -71,6 +71,16 @@ it.each([
   ])
 })
 
+it.each(['noTurn', 'retried'])('names a pause as a possible cause under a rate limit: %s', async (id) => {
+  const [finding] = await backlog(2, [7_200], id, true)
+  expect(`${finding?.what} ${finding?.mend}`).toMatch(/a handler (has paused|kept pausing) the/)
+  expect(finding?.mend).toMatch(/^`aws logs tail MailLogs --since 1h.*"paused its rate limit"/)
+})
+
+it('names no pause for a consumer without a rate limit', async () => {
+  expect(JSON.stringify(await backlog(2, [7_200]))).not.toContain('paus')
+})
+
 it('accepts a short wait, and ignores a long one that is over', async () => {
   expect(await backlog(2, [60])).toMatchObject([{ result: 'ok' }])
   expect(await backlog(0, [7_200])).toEqual([])
