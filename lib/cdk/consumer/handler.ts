@@ -1,7 +1,7 @@
-import { type Duration, Lazy, Stack } from 'aws-cdk-lib'
+import { type Duration, Lazy, Stack, Token } from 'aws-cdk-lib'
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IEventBus } from 'aws-cdk-lib/aws-events'
-import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
+import { type Function as LambdaFunction, RuntimeFamily } from 'aws-cdk-lib/aws-lambda'
 import type { IBucket } from 'aws-cdk-lib/aws-s3'
 import type { IQueue } from 'aws-cdk-lib/aws-sqs'
 import { Construct, type IConstruct } from 'constructs'
@@ -10,6 +10,7 @@ import { NEEDS_RATE_LIMIT } from '../../rate-limit-variable.js'
 import { parseSubscribed, type Subscribed, subscribedBy, subscribedText } from '../../subscribed-variable.js'
 import { functionOf, lostMetricsWarnings } from '../function.js'
 import { variableIfItFits, variableWithin } from '../limits/variables.js'
+import { SMALL_BATCH } from '../monitoring/stalled-alarm.js'
 import { finalNumber, finalProperty, lazySecondsText, member } from '../synth/final-values.js'
 import { seconds, type Warning } from '../synth/validation.js'
 import type { InboxSettings } from './inbox.js'
@@ -23,6 +24,22 @@ export function defaultScope(outbox: Construct, props: unknown): Construct {
   if (!Construct.isConstruct(handler)) return outbox
   const stack = Stack.of(functionOf(handler) ?? handler)
   return stack === Stack.of(outbox) ? outbox : stack
+}
+
+/**
+ * Whether each invocation reports an age, or finishes at least one message of a small batch. With a rate limit, a whole
+ * batch can get no turn. A function in another language reports nothing.
+ *
+ * @param userMapping the app's own mapping, if it has one
+ */
+export function showsEachInvocation(
+  { runtime }: LambdaFunction,
+  settings: { readonly batchSize: number; readonly hasRateLimit: boolean },
+  userMapping: IConstruct | undefined,
+): boolean {
+  const size = userMapping ? (finalProperty(userMapping, 'batchSize') ?? SMALL_BATCH) : settings.batchSize
+  const isSmall = !Token.isUnresolved(size) && Number(size) <= SMALL_BATCH
+  return isSmall && !settings.hasRateLimit && runtime.family === RuntimeFamily.NODEJS
 }
 
 export function validateHandler(consumer: IConstruct, handlerFunction: LambdaFunction | undefined): string[] {

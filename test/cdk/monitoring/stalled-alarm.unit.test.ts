@@ -1,11 +1,18 @@
 // Each scenario gives the metrics that SQS and the consumer report in each minute. The trouble starts at minute 0.
 // test/operations/consumers.int.test.ts shows that real consumers report such values.
 import { Duration } from 'aws-cdk-lib'
+import { Rule } from 'aws-cdk-lib/aws-events'
+import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { Runtime } from 'aws-cdk-lib/aws-lambda'
+import { SqsEventSource, type SqsEventSourceProps } from 'aws-cdk-lib/aws-lambda-event-sources'
+import { Queue } from 'aws-cdk-lib/aws-sqs'
+import { RateLimit } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { alarmHistory, type Minute } from '../../support/cdk/alarm-history.js'
 import {
   type ConsumerStackSetup,
+  handlerFunction,
   ORDERED,
   setUpConsumerStack,
   setUpOlderConsumerStack,
@@ -13,6 +20,22 @@ import {
 import { type AlarmProperties, alarmsOf } from '../../support/cdk/monitored-stack.js'
 
 const { minutes, hours } = Duration
+
+function setUpWithOwnMapping(sizes: SqsEventSourceProps): ConsumerStackSetup {
+  return setUpConsumerStack((stack) => {
+    const deadLetterQueue = { queue: new Queue(stack, 'Letters'), maxReceiveCount: 500 }
+    const queue = new Queue(stack, 'Own', { deadLetterQueue, visibilityTimeout: minutes(2) })
+    const handler = handlerFunction(stack)
+    handler.addEventSource(new SqsEventSource(queue, { ...sizes, reportBatchItemFailures: true }))
+    const rule = new Rule(stack, 'Rule', {
+      eventPattern: { source: ['orders'] },
+      targets: [new SqsQueue(queue)],
+    })
+    return { queue, handler, rule }
+  })
+}
+
+const COMPACT = { compact: true, monitoring: { alarms: 'essential' } }
 
 const CONSUMERS = {
   standard: () => setUpConsumerStack(),
@@ -23,6 +46,21 @@ const CONSUMERS = {
   patient: () => setUpConsumerStack({ visibilityTimeout: minutes(90) }),
   'short-lived': () => setUpConsumerStack({ retention: hours(8) }),
   'short-lived FIFO': () => setUpConsumerStack({ fifo: true, retention: hours(8) }),
+  limited: () =>
+    setUpConsumerStack((stack) => ({
+      handler: handlerFunction(stack, 'Handler', { timeout: minutes(1) }),
+      rateLimit: new RateLimit(stack, 'Limit', { events: 60, per: minutes(1) }),
+    })),
+  'large batches': () => setUpConsumerStack({ batchSize: 100, maxBatchingWindow: minutes(1) }),
+  'own mapping': () => setUpWithOwnMapping({}),
+  'own mapping with large batches': () =>
+    setUpWithOwnMapping({ batchSize: 100, maxBatchingWindow: minutes(1) }),
+  Python: () =>
+    setUpConsumerStack((stack) => ({
+      handler: handlerFunction(stack, 'Handler', { runtime: Runtime.PYTHON_3_13 }),
+    })),
+  'compact FIFO': () => setUpConsumerStack({ ...COMPACT, fifo: true }),
+  'compact, holding': () => setUpConsumerStack({ ...COMPACT, ...ORDERED }),
   older: () => setUpOlderConsumerStack(),
   'older, rarely checking': () =>
     setUpOlderConsumerStack({
@@ -94,6 +132,9 @@ const nightly: Scenario = (minute) =>
 /** Ten messages arrive each minute, and one is handled. */
 const slow: Scenario = (minute) => ({ visible: minute * 9, received: 1, deleted: 1, age: minute * 54 })
 
+/** One in this many received messages gets through. */
+const oneIn = (received: number): Scenario => following(BUSY, () => ({ received, deleted: 1 }))
+
 describe('`consumer-stalled` fires, and stays on', () => {
   it.each<[string, Kind, Scenario, { since: number; value: number }]>([
     ['stopped', 'standard', following(BUSY, stopped), { since: 50, value: 1 }],
@@ -111,13 +152,15 @@ describe('`consumer-stalled` fires, and stays on', () => {
     ['throttled or crashing', 'holding', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
     ['throttled or crashing', 'FIFO', following(IDLE, receivedEvery(3)), { since: 26, value: 1 }],
     ['throttled or crashing', 'patient', following(IDLE, receivedEvery(90)), { since: 26, value: 1 }],
+    ['almost always throttled', 'standard', oneIn(33), { since: 48, value: 1 }],
+    ['almost always throttled', 'own mapping', oneIn(33), { since: 48, value: 1 }],
     // These events expire after 480 minutes.
     ['slower than its input', 'short-lived', following(BUSY, slow), { since: 64, value: 2 }],
     ['slower than its input', 'short-lived FIFO', following(BUSY, slow), { since: 135, value: 2 }],
     [
       'so throttled that the age leaves its backlog out',
       'short-lived',
-      following(BUSY, (minute) => ({ ...slow(minute), received: 50, age: 60 })),
+      following(BUSY, (minute) => ({ ...slow(minute), received: 15, age: 60 })),
       { since: 64, value: 2 },
     ],
     // The missing event is overdue after 76 minutes.
@@ -153,6 +196,11 @@ describe('`consumer-stalled` never fires', () => {
     ['has never had a metric', 'FIFO', () => ({})],
     ['is busy', 'standard', () => ({ ...BUSY, visible: 3, age: 5 })],
     ['is busy', 'older', () => ({ ...BUSY, visible: 3, age: 5 })],
+    ['finishes only one message of each batch', 'standard', oneIn(10)],
+    ['finishes only one message of each batch', 'large batches', oneIn(100)],
+    ['finishes only one message of each batch', 'own mapping with large batches', oneIn(100)],
+    ['has many receives without a turn', 'limited', oneIn(100)],
+    ['reports nothing, and polls by failing', 'Python', oneIn(100)],
     ['gets an event now and then', 'standard', (minute) => (minute % 70 === 0 ? BUSY : IDLE)],
     [
       'is deployed during a run of its keeper',
@@ -238,9 +286,12 @@ describe('`consumer-stalled`', () => {
     expect(new Set(namespaces)).toEqual(new Set(['AWS/SQS', 'ServerlessOutbox']))
   })
 
-  it.each<Kind>(['FIFO', 'holding'])('has an expression of at most 1,024 characters (%s)', (kind) => {
-    expect(alarmOf(kind)?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(1024)
-  })
+  it.each<Kind>(['FIFO', 'holding', 'compact FIFO', 'compact, holding'])(
+    'has an expression of at most 1,024 characters (%s)',
+    (kind) => {
+      expect(alarmOf(kind)?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(1024)
+    },
+  )
 
   it('describes a stuck aggregate only if the consumer holds events', () => {
     const description = (kind: Kind): string => JSON.stringify(alarmOf(kind)?.AlarmDescription)
