@@ -31,6 +31,10 @@ const WAITING_SHARE = 0.9
 const MAX_JITTER_SECONDS = 15 * 60
 /** How late a message that has waited through an outage of its rate limit comes back, while it has receives to spare. */
 const MAX_TURN_WAIT_SECONDS = 15 * 60
+/** A longer pause of a rate limit ends after this many seconds, and the next call finds out whether it is still needed. */
+export const MAX_PAUSE_SECONDS: number = 15 * 60
+/** In its first hour, a message that an error has kept from starting comes again within a minute. */
+const AFTER_ERROR = { seconds: 60, untilAge: 60 * 60 } as const
 
 /** A message's failures and crashes so far. Times are milliseconds since the epoch. */
 export interface RetryState {
@@ -153,11 +157,32 @@ export function ageWithoutBacklog(
  */
 export function waitWithoutTurn(limits: QueueLimits, receipt: Receipt): number {
   const { attempt, secondsSinceFirstReceive: age } = receipt
-  const wait =
-    attempt < limits.maxReceiveCount / 2
-      ? Math.min(age / 4, MAX_TURN_WAIT_SECONDS)
-      : Math.min(age, MAX_WAIT_SECONDS)
+  const wait = hasReceivesToSpare(limits, attempt)
+    ? Math.min(age / 4, MAX_TURN_WAIT_SECONDS)
+    : Math.min(age, MAX_WAIT_SECONDS)
   return Math.max(1, Math.ceil(Math.min(wait, secondsLeftToWait(limits, receipt))))
+}
+
+/**
+ * Like `waitWithoutTurn`, if an error has kept the event from starting. A young message comes again sooner, so its receive
+ * count records that the error lasts, even while the rate limit's table can store nothing. `hasReturnedEarly` reads that.
+ */
+export function waitAfterError(limits: QueueLimits, receipt: Receipt): number {
+  const usual = waitWithoutTurn(limits, receipt)
+  const isYoung = receipt.secondsSinceFirstReceive < AFTER_ERROR.untilAge
+  return isYoung && hasReceivesToSpare(limits, receipt.attempt) ? Math.min(usual, AFTER_ERROR.seconds) : usual
+}
+
+/** Whether a message has had more receives than it could have had at its age by only waiting for turns. */
+export function hasReturnedEarly(limits: QueueLimits, receipt: Receipt): boolean {
+  let age = 0
+  for (let attempt = 1; attempt < receipt.attempt; attempt += 1)
+    age += waitWithoutTurn(limits, { ...receipt, attempt, secondsSinceFirstReceive: age })
+  return receipt.secondsSinceFirstReceive < age
+}
+
+function hasReceivesToSpare({ maxReceiveCount }: QueueLimits, attempt: number): boolean {
+  return attempt < maxReceiveCount / 2
 }
 
 /** Whether SQS may move or delete a waiting message before the consumer sees it again. */

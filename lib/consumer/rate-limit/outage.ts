@@ -1,29 +1,58 @@
+import type { Clock } from '../../util/clock.js'
+
 /** Fewer failures than this, beyond the successes between them, can be chance. */
 const MIN_SURPLUS = 3
 /** After this many more successes than failures, any outage counts as over. */
 const MAX_SURPLUS = 20
 /** Failures that are further apart than these milliseconds belong to different outages. A try can hang for 15 minutes. */
 const MAX_GAP = 20 * 60_000
+/** A message that was handed back comes again within these milliseconds, unless a backlog is before it. */
+const MAX_RETURN_GAP = 30 * 60_000
 
 /**
- * Notices when most tries in this process fail. No event's own age can show that, because its retry waits behind the
- * backlog. An outage begins with a failure, and lasts while it has had more failures than successes.
+ * Remembers for how long this process has seen trouble. With a rate limit, no event's own age can show that, because the
+ * event may only have waited behind a backlog. The methods that note trouble return its seconds so far.
  */
 export class Outage {
-  #since = 0
-  #lastFailure = 0
-  #surplus = 0
+  readonly #clock: Pick<Clock, 'now'>
+  #failures = { since: 0, last: 0, surplus: 0 }
+  #errors = { since: 0, last: 0 }
+  #pauses = { since: 0, last: 0, messageId: '', isOver: true }
 
-  noteSuccess(): void {
-    this.#surplus = Math.max(0, this.#surplus - 1)
+  constructor(clock: Pick<Clock, 'now'>) {
+    this.#clock = clock
   }
 
-  /** Returns the seconds for which most tries have been failing, or 0. @param took the milliseconds of this try */
-  noteFailure(now: number, took: number): number {
-    if (now - this.#lastFailure > MAX_GAP) this.#surplus = 0
-    if (this.#surplus === 0) this.#since = now - took
-    this.#lastFailure = now
-    this.#surplus = Math.min(MAX_SURPLUS, this.#surplus + 1)
-    return this.#surplus < MIN_SURPLUS ? 0 : (now - this.#since) / 1000
+  noteSuccess(): void {
+    this.#failures.surplus = Math.max(0, this.#failures.surplus - 1)
+    this.#pauses.isOver = true
+  }
+
+  /** Failures last while they outnumber the successes. @param took the milliseconds of this try */
+  noteFailure(took: number): number {
+    const now = this.#clock.now()
+    const before = now - this.#failures.last > MAX_GAP ? 0 : this.#failures.surplus
+    const since = before === 0 ? now - took : this.#failures.since
+    const surplus = Math.min(MAX_SURPLUS, before + 1)
+    this.#failures = { since, last: now, surplus }
+    return surplus < MIN_SURPLUS ? 0 : (now - since) / 1000
+  }
+
+  /** Errors that keep events from starting last while they keep coming, because other events may not be affected. */
+  noteError(): number {
+    const now = this.#clock.now()
+    const since = now - this.#errors.last > MAX_RETURN_GAP ? now : this.#errors.since
+    this.#errors = { since, last: now }
+    return (now - since) / 1000
+  }
+
+  /** Pauses last until a call succeeds, or while the same message causes all of them. */
+  notePause(messageId: string): number {
+    const now = this.#clock.now()
+    const before = this.#pauses
+    const isRepeated = messageId === before.messageId && now - before.last <= MAX_RETURN_GAP
+    const since = before.isOver && !isRepeated ? now : before.since
+    this.#pauses = { since, last: now, messageId, isOver: false }
+    return (now - since) / 1000
   }
 }

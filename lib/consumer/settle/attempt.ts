@@ -5,11 +5,48 @@ import { type ReceivedMessage, receiptOf } from '../message/queue-record.js'
 import { describeTry, type RetryState, type Try } from '../message/retry-schedule.js'
 import type { ConsumedEvent } from '../message/subscription.js'
 
-export interface Failure {
-  /** `refused`: no handler can take the message. `notStarted`: there was too little time left, no turn, or no run of its own. */
-  readonly kind: 'refused' | 'notStarted' | 'failed'
+/** Why a delivery does not count as a try of its event. */
+export type NotStartedReason =
+  /** Too little of the invocation's time was left. */
+  | 'noTime'
+  /** The rate limit had no turn in time. */
+  | 'noTurn'
+  /** The provider has refused the event's first call, and asked for a pause. */
+  | 'paused'
+  /** The rate limit's table has failed. */
+  | 'limitFailed'
+  /** With a rate limit, another delivery has the event in progress. It is usually waiting for its turn there. */
+  | 'inProgress'
+  /** Verifying the event's context has taken the rest of the invocation. */
+  | 'slowVerification'
+  /** A shared run has failed when the event's last try was due. That try is left to a run of its own. */
+  | 'lastTryPutOff'
+
+export type Failure = {
   readonly error: unknown
   readonly event?: ConsumedEvent
+} /** `refused`: no handler can take the message. */ & (
+  | { readonly kind: 'refused' | 'failed' }
+  | { readonly kind: 'notStarted'; readonly reason: NotStartedReason }
+)
+
+/** Why a message goes back to its queue. retry-age.ts decides which age it then reports. */
+export type ReturnReason =
+  | NotStartedReason
+  | 'refused'
+  | 'failed'
+  /** The event has failed, and so has the write that counts its failures. */
+  | 'uncounted'
+  /** The message should have become a dead letter, but that could not be sent. */
+  | 'deadLetterRefused'
+  /** The event waits for earlier events of its aggregate. */
+  | 'early'
+
+/** What has happened to a message that was not handled. */
+export type Settled = ReturnReason | 'dead'
+
+export function returnReasonOf(failure: Failure): ReturnReason {
+  return failure.kind === 'notStarted' ? failure.reason : failure.kind
 }
 
 /** A message that `waits` must be listed in the response. A `dead` one must not, so that Lambda deletes it. */

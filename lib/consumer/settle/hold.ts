@@ -6,7 +6,7 @@ import type { HeldCopies, Validity } from '../inbox/held-copies.js'
 import type { ConsumerQueue } from '../message/consumer-queue.js'
 import type { ReceivedMessage } from '../message/queue-record.js'
 import type { ConsumedEvent } from '../message/subscription.js'
-import type { Attempt, Disposition, Services } from './attempt.js'
+import type { Attempt, Services, Settled } from './attempt.js'
 import { copyValidity, type HoldSchedule, type HoldState, holdWait } from './hold-schedule.js'
 import { createQueueActions } from './queue-actions.js'
 import type { Retries } from './retries.js'
@@ -36,7 +36,7 @@ export async function holdBack(
   attempt: Attempt,
   early: Early,
   parts: HoldParts,
-): Promise<Disposition> {
+): Promise<Settled> {
   const { report, clock } = parts
   const { received, invocation, current, about } = attempt
   const { missing, movedAt, event } = early
@@ -59,7 +59,7 @@ export async function holdBack(
   } catch (error) {
     invocation.waitFor(report.failed(error, { ...about, event }))
   }
-  return 'waits'
+  return 'early'
 }
 
 async function readHoldState(

@@ -1,0 +1,101 @@
+// Decides which age a message reports when it goes back to its queue. The alarm on failing events watches that age. SQS's
+// own age cannot replace it, because that leaves out a message that has been received three times.
+//
+// Every reason to go back reports an age, unless `EXCUSED` lists it. The age is the time since the message's first try.
+// With a rate limit, that time can be a healthy wait for turns, so an age then needs evidence that something is wrong.
+// test/guarantees/noticed has a row for each reason.
+
+import { NoTurn } from '../../errors.js'
+import { failingAfterSeconds } from '../../limits.js'
+import {
+  ageWithoutBacklog,
+  describeTry,
+  hasReturnedEarly,
+  MAX_PAUSE_SECONDS,
+  type RetrySchedule,
+  type Try,
+} from '../message/retry-schedule.js'
+import type { Outage } from '../rate-limit/outage.js'
+import type { Attempt, ReturnReason } from './attempt.js'
+
+/** A gap reports its own age. For an event that has had no time or no turn, nothing has gone wrong. */
+const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime', 'noTurn'])
+
+/** Pauses are healthy until they have been renewed for this long. */
+const LASTING_PAUSE_SECONDS = 60 * 60
+/** Within this many receives, a long pause is more likely new than renewed, however old the backlog is. */
+const NEW_PAUSE_RECEIVES = 3
+/** Errors between successes must keep coming for this many times the alarm's threshold. Fewer can be two short faults. */
+const LASTING_ERROR_FACTOR = 4
+
+/** A message that goes back to its queue. */
+export interface Return {
+  readonly attempt: Attempt
+  readonly reason: ReturnReason
+  readonly error: unknown
+}
+
+/**
+ * Returns the seconds to report, if any.
+ *
+ * @param outage what this process has seen, if the consumer has a rate limit. The message is added to it.
+ */
+export function decideRetryAge(
+  schedule: RetrySchedule,
+  returned: Return,
+  outage: Outage | undefined,
+): number | undefined {
+  const { attempt, reason, error } = returned
+  if (EXCUSED.has(reason)) return undefined
+  // Only these two have stored their count. After any other, the stored state would make each try look like the first.
+  const current = reason === 'failed' || reason === 'refused' ? attempt.current : describeTry(attempt.current)
+  if (outage === undefined) return current.secondsSinceFirstTry
+  const took = attempt.invocation.elapsed()
+  switch (reason) {
+    case 'failed':
+    case 'refused':
+    case 'uncounted':
+    case 'slowVerification':
+      return Math.max(ageWithoutBacklog(schedule, current, error, took / 1000), outage.noteFailure(took))
+    case 'paused':
+      return ageOfPause(current, error, outage.notePause(attempt.received.record.messageId))
+    case 'limitFailed':
+      return ageOfError(schedule, current, outage.noteError(), outage.noteFailure(took))
+    case 'inProgress':
+      return ageOfError(schedule, current, outage.noteError())
+    default:
+      return Math.max(current.secondsSinceFirstTry, outage.noteFailure(took))
+  }
+}
+
+/** @param seen the seconds for which this process has seen pauses being renewed */
+function ageOfPause(current: Try, error: unknown, seen: number): number | undefined {
+  const asked = (error instanceof NoTurn && error.askedSeconds) || 0
+  // A process may not live from one long pause to the next. So the message's own age counts if it has come back before, or
+  // if the provider says itself that its refusal will last.
+  const isLasting =
+    asked >= LASTING_PAUSE_SECONDS || (asked > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES)
+  return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seen, current.secondsSinceSent))
+}
+
+/**
+ * For an event that an error has kept from starting.
+ *
+ * @param seen the seconds for which this process has seen such errors
+ * @param mostlyFailing the seconds for which most of its tries have been failing
+ */
+function ageOfError(
+  schedule: RetrySchedule,
+  current: Try,
+  seen: number,
+  mostlyFailing = 0,
+): number | undefined {
+  const threshold = failingAfterSeconds(schedule.giveUpSeconds)
+  const isLasting = seen > LASTING_ERROR_FACTOR * threshold || hasReturnedEarly(schedule, current)
+  return ifOver(threshold, Math.max(mostlyFailing, isLasting ? current.secondsSinceFirstReceive : 0))
+}
+
+/** The stalled alarm takes any age for a sign of life. So an event that has only waited reports none until it counts. */
+function ifOver(limit: number, seconds: number): number | undefined {
+  return seconds > limit ? seconds : undefined
+}
