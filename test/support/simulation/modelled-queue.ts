@@ -11,7 +11,7 @@ interface Message {
   visibleAt: number
 }
 
-interface QueueSettings {
+export interface QueueSettings {
   readonly arn: string
   readonly visibilitySeconds: number
   readonly maxReceiveCount: number
@@ -19,11 +19,24 @@ interface QueueSettings {
   readonly retriesGoLast: boolean
 }
 
+interface Entry {
+  readonly ReceiptHandle?: string
+  readonly VisibilityTimeout?: number
+}
+
+interface Request extends Entry {
+  readonly Entries?: readonly Entry[]
+  readonly MessageBody?: string
+  readonly MessageAttributes?: object
+}
+
 /** As much of SQS as a consumer can tell apart. It runs on the test's fake timers. */
 export class ModelledQueue implements ConsumerQueue {
   /** By message ID. The reason is `SQS` if the message has used up its receives. */
   readonly deadLetters = new Map<string, string>()
   mostReceives = 0
+  received = 0
+  deleted = 0
   readonly #settings: QueueSettings
   readonly #messages = new Map<string, Message>()
   readonly #pollers = new Set<() => void>()
@@ -36,15 +49,47 @@ export class ModelledQueue implements ConsumerQueue {
     return this.#messages.size
   }
 
-  send(id: string, body: string, group: string): void {
-    this.#messages.set(id, { id, body, group, sentAt: Date.now(), receives: 0, visibleAt: 0 })
+  has(id: string): boolean {
+    return this.#messages.has(id)
+  }
+
+  send(id: string, body: string, group: string, sentAt = Date.now()): void {
+    this.#messages.set(id, { id, body, group, sentAt, receives: 0, visibleAt: 0 })
     this.#wakePollers()
   }
 
-  /** Waits until there are messages. */
-  async receive(batchSize: number): Promise<QueueRecord[]> {
+  /** CloudWatch's gauges. A standard queue's age leaves out a message that has been received over three times. */
+  gauges(): Record<string, number> {
+    const now = Date.now()
+    let [visible, oldest] = [0, now]
+    for (const { visibleAt, receives, sentAt } of this.#messages.values()) {
+      if (visibleAt <= now) visible += 1
+      if (this.#isFifo || receives <= 3) oldest = Math.min(oldest, sentAt)
+    }
+    return {
+      ApproximateNumberOfMessagesVisible: visible,
+      ApproximateNumberOfMessagesNotVisible: this.size - visible,
+      ApproximateAgeOfOldestMessage: (now - oldest) / 1000,
+    }
+  }
+
+  /** Answers a request of the SDK's client. */
+  answer({ Entries, MessageBody, MessageAttributes, ...single }: Request): object {
+    if (MessageBody !== undefined) {
+      const original = [...this.#messages.values()].find(({ body }) => body === MessageBody)
+      this.deadLetters.set(String(original?.id), JSON.stringify(MessageAttributes))
+      return {}
+    }
+    for (const { ReceiptHandle = '', VisibilityTimeout } of Entries ?? [single])
+      if (VisibilityTimeout === undefined) this.delete([ReceiptHandle])
+      else this.#hide(ReceiptHandle, VisibilityTimeout)
+    return {}
+  }
+
+  /** Waits until there are messages, and the mapping is on. */
+  async receive(batchSize: number, isOff = () => false): Promise<QueueRecord[]> {
     for (;;) {
-      const batch = this.#takeVisible(batchSize)
+      const batch = isOff() ? [] : this.#takeVisible(batchSize)
       if (batch.length > 0) return batch.map((message) => this.#recordOf(message))
       const hidden = [...this.#messages.values()].filter(({ visibleAt }) => visibleAt > Date.now())
       const next = Math.min(...hidden.map(({ visibleAt }) => visibleAt))
@@ -58,15 +103,13 @@ export class ModelledQueue implements ConsumerQueue {
   }
 
   delete(ids: readonly string[]): void {
-    for (const id of ids) this.#messages.delete(id)
+    for (const id of ids) if (this.#messages.delete(id)) this.deleted += 1
     // In a FIFO queue, that can free a group.
-    if (this.#settings.arn.endsWith('.fifo')) this.#wakePollers()
+    if (this.#isFifo) this.#wakePollers()
   }
 
-  postpone = async ({ record }: ReceivedMessage, seconds: number): Promise<void> => {
-    const message = this.#messages.get(record.messageId)
-    if (message !== undefined) message.visibleAt = Date.now() + seconds * 1000
-  }
+  postpone = async ({ record }: ReceivedMessage, seconds: number): Promise<void> =>
+    this.#hide(record.messageId, seconds)
 
   prepareForCrash: ConsumerQueue['prepareForCrash'] = async ({ finished, waiting, seconds }) => {
     this.delete(finished.map(({ record }) => record.messageId))
@@ -77,11 +120,20 @@ export class ModelledQueue implements ConsumerQueue {
     this.deadLetters.set(record.messageId, JSON.stringify(attributes))
   }
 
+  get #isFifo(): boolean {
+    return this.#settings.arn.endsWith('.fifo')
+  }
+
+  #hide(id: string, seconds: number): void {
+    const message = this.#messages.get(id)
+    if (message !== undefined) message.visibleAt = Date.now() + seconds * 1000
+  }
+
   #takeVisible(batchSize: number): Message[] {
-    const { arn, visibilitySeconds, maxReceiveCount, retriesGoLast } = this.#settings
+    const { visibilitySeconds, maxReceiveCount, retriesGoLast } = this.#settings
     const isHidden = ({ visibleAt }: Message) => visibleAt > Date.now()
     const all = [...this.#messages.values()]
-    const blocked = new Set(arn.endsWith('.fifo') ? all.filter(isHidden).map(({ group }) => group) : [])
+    const blocked = new Set(this.#isFifo ? all.filter(isHidden).map(({ group }) => group) : [])
     const batch: Message[] = []
     for (const message of all) {
       if (batch.length === batchSize) break
@@ -92,6 +144,7 @@ export class ModelledQueue implements ConsumerQueue {
         continue
       }
       message.receives += 1
+      this.received += 1
       message.firstReceivedAt ??= Date.now()
       message.visibleAt = Date.now() + visibilitySeconds * 1000
       this.mostReceives = Math.max(this.mostReceives, message.receives)

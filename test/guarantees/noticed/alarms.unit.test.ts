@@ -1,0 +1,66 @@
+// A stuck event raises an alarm within two hours, unless its row names an exception, and a healthy consumer raises none.
+//
+// Each row runs with each of its kinds of consumer. Other events trickle in beside it, because they can hide an alarm.
+// `npm run test:long` tries every combination of conditions. Otherwise each kind gets one of them, in rotation.
+
+import { beforeEach, describe, expect, it, vi } from 'vitest'
+import { decideRetryAge } from '../../../lib/consumer/settle/retry-age.js'
+import { HEALTHY, KINDS, type Row, STUCK, type StuckRow } from './rows.js'
+import { type Conditions, type Kind, simulateAlarms } from './simulate-alarms.js'
+
+vi.mock('../../../lib/consumer/settle/retry-age.js', { spy: true })
+beforeEach(() => void vi.mocked(decideRetryAge).mockClear())
+
+const isLong = process.env['OUTBOX_LONG_TESTS'] !== undefined
+
+const OUTCOMES = ['succeed', 'are skipped', 'are duplicates'] as const
+
+function conditionsOf(row: Row, { rate = [1, 1] }: Kind): Conditions[] {
+  // A faster trickle would be a backlog of its own.
+  const rates = [4 * 60, Math.max(30, (3 * rate[1]) / rate[0])]
+  const trickles: Conditions['trickle'][] = row.hasBacklog
+    ? ['raises' in row ? ['are skipped', 4 * 60] : undefined]
+    : [undefined, ...rates.flatMap((seconds) => OUTCOMES.map((outcome) => [outcome, seconds] as const))]
+  return trickles.flatMap((trickle) => [false, true].map((isCold) => ({ trickle, isCold })))
+}
+
+let cellsSoFar = 0
+
+function cellsOf(row: Row & Pick<StuckRow, 'isException'>) {
+  return Object.entries<Kind>(row.kinds ?? KINDS).flatMap(([name, kind]) => {
+    const all = conditionsOf(row, kind).filter((conditions) => !row.isException?.(kind, conditions))
+    // This step shares no factor with the number of combinations, so all of them get their turn.
+    cellsSoFar += 5
+    const some = all.filter((_, index) => row.hasBacklog || index === cellsSoFar % all.length)
+    return (isLong ? all : some).map((conditions) => {
+      const { trickle, isCold } = conditions
+      const others = trickle ? `others ${trickle[0]} every ${trickle[1]} seconds` : 'no other events'
+      return [`${name}, ${isCold ? 'cold' : 'warm'}, ${others}`, kind, conditions] as const
+    })
+  })
+}
+
+for (const [reason, rows] of Object.entries(STUCK))
+  for (const row of rows)
+    describe(`a stuck event raises ${row.raises} within ${row.minutes} minutes if ${row.title}`, () => {
+      it.each(cellsOf(row))('%s', async (_, kind, conditions) => {
+        const { waiting, dead, fired } = await simulateAlarms(kind, row, conditions, row.minutes)
+        if (row.raises === 'dead letter') expect(dead).toEqual(['stuck'])
+        else {
+          expect(waiting).toContain('stuck')
+          expect(fired.recommended).toContainEqual(row.raises === 'an alarm' ? expect.anything() : row.raises)
+          expect(fired.essential).toEqual(['consumer-stalled'])
+        }
+        const reasons = vi.mocked(decideRetryAge).mock.calls.map(([, returned]) => returned.reason)
+        if (reason !== 'notSettled') expect(new Set(reasons)).toContain(reason)
+      })
+    })
+
+for (const row of HEALTHY.filter((one) => isLong || !one.isLong))
+  describe(`no alarm fires if ${row.title}`, () => {
+    it.each(cellsOf(row))('%s', async (_, kind, conditions) => {
+      const { waiting, dead, fired } = await simulateAlarms(kind, row, conditions, row.minutes)
+      expect({ ...fired, dead }).toEqual({ recommended: [], essential: [], dead: [] })
+      expect(waiting.filter((id) => !id.startsWith('other'))).toEqual([])
+    })
+  })
