@@ -36,6 +36,26 @@ export function mapConcurrently<Item, Result>(
   return items.length <= options.concurrency ? Promise.all(items.map(map)) : pMap(items, map, options)
 }
 
+/** Runs a call once fewer than the limit's number of its other calls are open. */
+export type Limit = <Result>(call: () => Promise<Result>) => Promise<Result>
+
+/** For calls that don't come as one list. Those that must wait start in the order in which they came. */
+export function limitConcurrency(concurrency: number): Limit {
+  const waiting: (() => void)[] = []
+  let open = 0
+  return async (call) => {
+    if (open < concurrency) open += 1
+    else await new Promise<void>((start) => waiting.push(start))
+    try {
+      return await call()
+    } finally {
+      const startNext = waiting.shift()
+      if (startNext === undefined) open -= 1
+      else startNext()
+    }
+  }
+}
+
 /** Cuts a list into parts of at most `size`, in order. */
 export function chunk<T>(list: readonly T[], size: number): T[][] {
   const parts: T[][] = []

@@ -1,31 +1,34 @@
-// Decides how many events share a run, and whether a run that has failed is split.
+// Decides how many events share a run, and what follows if a run fails.
+//
+// 1. If a run fails, nothing says which event is to blame. So each half runs by itself, down to single events.
+// 2. If a run meets throttling or a failing service, each half would fail too. So the rest of the batch runs singly, as it
+//    would without `batch`.
+// 3. After a timeout or a crash, no code is left to split a run. So each redelivery halves the batch's first run, and each
+//    commit doubles that again. If a run of such a batch still takes half of the function's timeout, the rest runs singly.
+//
+// docs/decisions/0048-batches.md has the reasons.
 
-import { isOutboxError } from '../../errors.js'
+import { OutOfTime } from '../../errors.js'
 import { isRetryable } from '../../outbox/commit.js'
 import { mayHaveCommitted } from '../../outbox/commit-attempts.js'
-import { isPermanent, isRetryLater } from '../message/handler-errors.js'
 
-/**
- * Returns how many of the waiting events the next run takes, from the front.
- *
- * A timeout or a crash ends the invocation, so no split can follow it. Instead, each redelivery halves the largest run
- * that an event may join. An outage also causes redeliveries, so a commit allows twice its size again.
- *
- * @param largestCommit the most events that one run of this invocation has committed
- */
-export function nextRunSize(
-  waiting: readonly { readonly attempt: number }[],
-  maxEvents: number,
-  largestCommit: number,
-): number {
-  let limit = maxEvents
-  let size = 0
-  for (const { attempt } of waiting) {
-    limit = Math.min(limit, Math.max(1, maxEvents / 2 ** (attempt - 1), 2 * largestCommit))
-    if (size + 1 > limit) break
-    size += 1
-  }
-  return size
+/** @param redeliveries of the batch's most redelivered message */
+export function firstRunSize(maxEvents: number, redeliveries: number): number {
+  return Math.max(1, Math.floor(maxEvents / 2 ** redeliveries))
+}
+
+/** @param committed the most events that one commit of the last run had */
+export function nextRunSize(maxEvents: number, size: number, committed: number): number {
+  return Math.min(maxEvents, Math.max(size, 2 * committed))
+}
+
+/** The milliseconds for which the other events wait for a run. A first delivery waits for as long as its runs take. */
+export function runTimeLimit(functionTimeout: number, redeliveries: number): number | undefined {
+  return redeliveries > 0 ? functionTimeout / 2 : undefined
+}
+
+export function decideAfterFailure(error: unknown): 'split' | 'runSingly' {
+  return error instanceof OutOfTime || isOverload(error) ? 'runSingly' : 'split'
 }
 
 /**
@@ -35,17 +38,10 @@ export function nextRunSize(
 const THROTTLED =
   /^((Request)?Throttl(ed|ing)|ProvisionedThroughputExceeded|RequestLimitExceeded|SlowDown|UnprocessedKeys)(Exception)?$/
 
-/** Whether one event can have caused this error. If an item or a service is busy, more calls would only make it busier. */
-export function canBlameOneEvent(error: unknown): boolean {
-  // These decide an event's next try, whatever their cause is. So they may only count for an event that ran alone.
-  if (isPermanent(error) || isRetryLater(error)) return true
-  if (isOutboxError(error, 'CONFLICT') || isRetryable(error) || mayHaveCommitted(error)) return false
+/** Whether an item or a service is throttled or down. */
+function isOverload(error: unknown): boolean {
   const { name, $metadata: call } = Object(error)
-  const hasNoAnswer = call?.httpStatusCode === undefined && call?.attempts > 1
-  return !(
-    THROTTLED.test(String(name)) ||
-    call?.httpStatusCode === 429 ||
-    call?.httpStatusCode >= 500 ||
-    hasNoAnswer
-  )
+  const status = call?.httpStatusCode
+  const isDown = status === undefined ? call?.attempts > 1 : status === 429 || status >= 500
+  return isDown || THROTTLED.test(String(name)) || isRetryable(error) || mayHaveCommitted(error)
 }

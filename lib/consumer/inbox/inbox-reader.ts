@@ -51,19 +51,26 @@ export class InboxReader {
   /**
    * Returns the item of each key, in the keys' order.
    *
-   * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips a key, because guessing would be unsafe
+   * @throws the SDK's error, or UnprocessedKeys if DynamoDB skips all keys of a call, because guessing would be unsafe
    */
   async read(keys: readonly Key[]): Promise<(Item | undefined)[]> {
     const ids = keys.map((key) => this.#getPartitionKey(key))
     const covers = ({ unprocessed }: BatchResult): boolean => !ids.some((id) => unprocessed.has(id))
     const shared = await this.#joinSharedCall(keys)
     if (shared !== undefined && covers(shared)) return ids.map((id) => shared.items.get(id))
-    const { items, unprocessed } = await this.#send(keys)
-    if (unprocessed.size > 0)
-      throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
-        name: 'UnprocessedKeys',
-      })
+    const items = await this.#readAll(keys)
     return ids.map((id) => items.get(id))
+  }
+
+  /** Reads the keys that DynamoDB has skipped again, for as long as each call gets further. */
+  async #readAll(keys: readonly Key[]): Promise<BatchResult['items']> {
+    const { items, unprocessed } = await this.#send(keys)
+    const skipped = keys.filter((key) => unprocessed.has(this.#getPartitionKey(key)))
+    if (skipped.length === 0) return items
+    if (skipped.length < keys.length) return new Map([...items, ...(await this.#readAll(skipped))])
+    throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
+      name: 'UnprocessedKeys',
+    })
   }
 
   #joinSharedCall(keys: readonly Key[]): Promise<BatchResult | undefined> {

@@ -1,6 +1,7 @@
 import type { BatchResultErrorEntry, MessageAttributeValue, SQSClient } from '@aws-sdk/client-sqs'
 import { DEFAULT_TIMEOUTS } from '../../aws/function-clients.js'
 import { messageAttributes } from '../../aws/sqs-attributes.js'
+import { limitConcurrency } from '../../util/collections.js'
 import { isPlainObject, parseJson } from '../../util/json.js'
 import { type DeadLetterAttributes, isOwnAttribute } from './dead-letter.js'
 import { isFifo, type QueueRecord, type ReceivedMessage } from './queue-record.js'
@@ -36,10 +37,28 @@ export interface ConsumerQueue {
 
 export type QueueOf = (urls: QueueUrls) => ConsumerQueue
 
+/** As many as the SDK has sockets. With `batch`, thousands of messages can need a call at once, and each would take memory. */
+const MAX_OPEN_CALLS = 50
+
 /** `retry` and `hold` can name different queues. They share one client. */
 export function sqsQueues(): QueueOf {
   const shared: { client?: SQSClient } = {}
-  return (urls) => sqsQueue(urls, shared)
+  const limit = limitConcurrency(MAX_OPEN_CALLS)
+  const whenFree = (signal: AbortSignal, call: () => Promise<void>): Promise<void> =>
+    limit(async () => {
+      signal.throwIfAborted()
+      await call()
+    })
+  return (urls) => {
+    const { limits, postpone, prepareForCrash, sendDeadLetter } = sqsQueue(urls, shared)
+    return {
+      limits,
+      postpone: (received, seconds, signal) => whenFree(signal, () => postpone(received, seconds, signal)),
+      prepareForCrash: (plan, signal) => whenFree(signal, () => prepareForCrash(plan, signal)),
+      sendDeadLetter: (received, attributes, signal) =>
+        whenFree(signal, () => sendDeadLetter(received, attributes, signal)),
+    }
+  }
 }
 
 function sqsQueue(

@@ -62,7 +62,17 @@ describe('InboxReader', () => {
   it('repeats only the read whose key was skipped, and fails it if that happens again', async () => {
     const { read, calls } = setUp()
     expect(await Promise.all([read('a'), read('b', 'throttled')])).toEqual([['a'], 'UnprocessedKeys'])
-    expect(calls.slice(1)).toEqual([['b', 'throttled']])
+    expect(calls.slice(1)).toEqual([['b', 'throttled'], ['throttled']])
+  })
+
+  it('reads skipped keys again for as long as each call gets further', async () => {
+    const { read, send } = setUp()
+    send.mockImplementation(async ({ input }) => {
+      const keys = input.RequestItems?.['inbox']?.Keys ?? []
+      return { Responses: { inbox: keys.slice(0, 1) }, UnprocessedKeys: { inbox: { Keys: keys.slice(1) } } }
+    })
+    expect(await read('a', 'b', 'c')).toEqual(['a', 'b', 'c'])
+    expect(send).toHaveBeenCalledTimes(3)
   })
 
   it('fails only the read whose key DynamoDB rejects', async () => {
