@@ -27,12 +27,12 @@ export function defaultScope(outbox: Construct, props: unknown): Construct {
 }
 
 /**
- * Whether each invocation reports an age, or finishes at least one message of a small batch. With a rate limit, a whole
- * batch can get no turn. A function in another language reports nothing.
+ * Whether few deletions prove throttling. They do if each invocation reports an age, or finishes at least one message of a
+ * small batch. With a rate limit, a whole batch can get no turn. A function in another language reports nothing.
  *
  * @param userMapping the app's own mapping, if it has one
  */
-export function showsEachInvocation(
+export function canDetectThrottling(
   { runtime }: LambdaFunction,
   settings: { readonly batchSize: number; readonly hasRateLimit: boolean },
   userMapping: IConstruct | undefined,

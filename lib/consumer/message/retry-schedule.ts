@@ -33,8 +33,8 @@ const MAX_JITTER_SECONDS = 15 * 60
 const MAX_TURN_WAIT_SECONDS = 15 * 60
 /** A longer pause of a rate limit ends after this many seconds, and the next call finds out whether it is still needed. */
 export const MAX_PAUSE_SECONDS: number = 15 * 60
-/** In its first hour, a message that an error has kept from starting comes again within a minute. */
-const AFTER_ERROR = { seconds: 60, untilAge: 60 * 60 } as const
+/** In its first day, a message that an error has kept from starting comes again within a minute, until it has this surplus. */
+const AFTER_ERROR = { seconds: 60, untilAge: 24 * 60 * 60, surplus: 5 } as const
 
 /** A message's failures and crashes so far. Times are milliseconds since the epoch. */
 export interface RetryState {
@@ -165,16 +165,18 @@ export function waitWithoutTurn(limits: QueueLimits, receipt: Receipt): number {
 
 /**
  * Like `waitWithoutTurn`, if an error has kept the event from starting. A young message comes again sooner, so its receive
- * count records that the error lasts, even while the rate limit's table can store nothing. `hasReturnedEarly` reads that.
+ * count records that the error lasts, even while the rate limit's table can store nothing. `hasSurplusReceives` reads that.
  */
 export function waitAfterError(limits: QueueLimits, receipt: Receipt): number {
   const usual = waitWithoutTurn(limits, receipt)
-  const isYoung = receipt.secondsSinceFirstReceive < AFTER_ERROR.untilAge
-  return isYoung && hasReceivesToSpare(limits, receipt.attempt) ? Math.min(usual, AFTER_ERROR.seconds) : usual
+  const { attempt, secondsSinceFirstReceive: age } = receipt
+  const isRecorded = hasSurplusReceives(limits, { ...receipt, attempt: attempt - AFTER_ERROR.surplus })
+  const comesSoon = !isRecorded && age < AFTER_ERROR.untilAge && hasReceivesToSpare(limits, attempt)
+  return comesSoon ? Math.min(usual, AFTER_ERROR.seconds) : usual
 }
 
 /** Whether a message has had more receives than it could have had at its age by only waiting for turns. */
-export function hasReturnedEarly(limits: QueueLimits, receipt: Receipt): boolean {
+export function hasSurplusReceives(limits: QueueLimits, receipt: Receipt): boolean {
   let age = 0
   for (let attempt = 1; attempt < receipt.attempt; attempt += 1)
     age += waitWithoutTurn(limits, { ...receipt, attempt, secondsSinceFirstReceive: age })

@@ -18,12 +18,19 @@ export class Outage {
   #failures = { since: 0, last: 0, surplus: 0 }
   #errors = { since: 0, last: 0 }
   #pauses = { since: 0, last: 0, messageId: '', isOver: true }
+  #hasSucceeded = false
 
   constructor(clock: Pick<Clock, 'now'>) {
     this.#clock = clock
   }
 
+  /** Whether a call has succeeded in this process. Otherwise any trouble may have begun before the process did. */
+  get hasSucceeded(): boolean {
+    return this.#hasSucceeded
+  }
+
   noteSuccess(): void {
+    this.#hasSucceeded = true
     this.#failures.surplus = Math.max(0, this.#failures.surplus - 1)
     this.#pauses.isOver = true
   }

@@ -10,7 +10,7 @@ import { failingAfterSeconds } from '../../limits.js'
 import {
   ageWithoutBacklog,
   describeTry,
-  hasReturnedEarly,
+  hasSurplusReceives,
   MAX_PAUSE_SECONDS,
   type RetrySchedule,
   type Try,
@@ -58,7 +58,12 @@ export function decideRetryAge(
     case 'slowVerification':
       return Math.max(ageWithoutBacklog(schedule, current, error, took / 1000), outage.noteFailure(took))
     case 'paused':
-      return ageOfPause(current, error, outage.notePause(attempt.received.record.messageId))
+      return ageOfPause(
+        current,
+        error,
+        outage.notePause(attempt.received.record.messageId),
+        outage.hasSucceeded,
+      )
     case 'limitFailed':
       return ageOfError(schedule, current, outage.noteError(), outage.noteFailure(took))
     case 'inProgress':
@@ -68,13 +73,17 @@ export function decideRetryAge(
   }
 }
 
-/** @param seen the seconds for which this process has seen pauses being renewed */
-function ageOfPause(current: Try, error: unknown, seen: number): number | undefined {
+/**
+ * @param seen the seconds for which this process has seen pauses being renewed
+ * @param sawBeginning whether this process has had a successful call before them
+ */
+function ageOfPause(current: Try, error: unknown, seen: number, sawBeginning: boolean): number | undefined {
   const asked = (error instanceof NoTurn && error.askedSeconds) || 0
-  // A process may not live from one long pause to the next. So the message's own age counts if it has come back before, or
-  // if the provider says itself that its refusal will last.
+  // A process may not live from one long pause to the next. So the message's own age counts if it keeps coming back. A new
+  // process also believes a provider that says that its refusal will last.
   const isLasting =
-    asked >= LASTING_PAUSE_SECONDS || (asked > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES)
+    (asked > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES) ||
+    (asked >= LASTING_PAUSE_SECONDS && !sawBeginning)
   return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seen, current.secondsSinceSent))
 }
 
@@ -91,7 +100,7 @@ function ageOfError(
   mostlyFailing = 0,
 ): number | undefined {
   const threshold = failingAfterSeconds(schedule.giveUpSeconds)
-  const isLasting = seen > LASTING_ERROR_FACTOR * threshold || hasReturnedEarly(schedule, current)
+  const isLasting = seen > LASTING_ERROR_FACTOR * threshold || hasSurplusReceives(schedule, current)
   return ifOver(threshold, Math.max(mostlyFailing, isLasting ? current.secondsSinceFirstReceive : 0))
 }
 

@@ -17,13 +17,18 @@ import {
   setUpConsumerStack,
   setUpOlderConsumerStack,
 } from '../../support/cdk/consumer-stack.js'
+import { ledger, shipping } from '../../support/cdk/defined-consumer.js'
 import { type AlarmProperties, alarmsOf } from '../../support/cdk/monitored-stack.js'
+import { deployConsumers } from '../../support/simulation/deploy-consumers.js'
 
 const { minutes, hours } = Duration
 
 function setUpWithOwnMapping(sizes: SqsEventSourceProps): ConsumerStackSetup {
   return setUpConsumerStack((stack) => {
-    const deadLetterQueue = { queue: new Queue(stack, 'Letters'), maxReceiveCount: 500 }
+    const deadLetterQueue = {
+      queue: new Queue(stack, 'Letters', { retentionPeriod: Duration.days(14) }),
+      maxReceiveCount: 500,
+    }
     const queue = new Queue(stack, 'Own', { deadLetterQueue, visibilityTimeout: minutes(2) })
     const handler = handlerFunction(stack)
     handler.addEventSource(new SqsEventSource(queue, { ...sizes, reportBatchItemFailures: true }))
@@ -34,8 +39,6 @@ function setUpWithOwnMapping(sizes: SqsEventSourceProps): ConsumerStackSetup {
     return { queue, handler, rule }
   })
 }
-
-const COMPACT = { compact: true, monitoring: { alarms: 'essential' } }
 
 const CONSUMERS = {
   standard: () => setUpConsumerStack(),
@@ -59,8 +62,6 @@ const CONSUMERS = {
     setUpConsumerStack((stack) => ({
       handler: handlerFunction(stack, 'Handler', { runtime: Runtime.PYTHON_3_13 }),
     })),
-  'compact FIFO': () => setUpConsumerStack({ ...COMPACT, fifo: true }),
-  'compact, holding': () => setUpConsumerStack({ ...COMPACT, ...ORDERED }),
   older: () => setUpOlderConsumerStack(),
   'older, rarely checking': () =>
     setUpOlderConsumerStack({
@@ -286,12 +287,19 @@ describe('`consumer-stalled`', () => {
     expect(new Set(namespaces)).toEqual(new Set(['AWS/SQS', 'ServerlessOutbox']))
   })
 
-  it.each<Kind>(['FIFO', 'holding', 'compact FIFO', 'compact, holding'])(
-    'has an expression of at most 1,024 characters (%s)',
-    (kind) => {
-      expect(alarmOf(kind)?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(1024)
-    },
-  )
+  it.each<Kind>(['FIFO', 'holding'])('has an expression of at most 1,024 characters (%s)', (kind) => {
+    expect(alarmOf(kind)?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(1024)
+  })
+
+  it.each([
+    ['FIFO', shipping, true],
+    ['holding', ledger, false],
+  ])('stays within that length with the causes of a compact consumer (%s)', (_, definition, fifo) => {
+    const [deployed] = deployConsumers(definition, { fifo, alarms: 'essential' })
+    expect(deployed?.alarms.get('consumer-stalled')?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(
+      1024,
+    )
+  })
 
   it('describes a stuck aggregate only if the consumer holds events', () => {
     const description = (kind: Kind): string => JSON.stringify(alarmOf(kind)?.AlarmDescription)

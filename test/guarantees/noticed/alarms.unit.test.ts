@@ -5,7 +5,7 @@
 
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { decideRetryAge } from '../../../lib/consumer/settle/retry-age.js'
-import { HEALTHY, KINDS, type Row, STUCK, type StuckRow } from './rows.js'
+import { HEALTHY, KINDS, type Row, STUCK } from './rows.js'
 import { type Conditions, type Kind, simulateAlarms } from './simulate-alarms.js'
 
 vi.mock('../../../lib/consumer/settle/retry-age.js', { spy: true })
@@ -26,7 +26,7 @@ function conditionsOf(row: Row, { rate = [1, 1] }: Kind): Conditions[] {
 
 let cellsSoFar = 0
 
-function cellsOf(row: Row & Pick<StuckRow, 'isException'>) {
+function cellsOf(row: Row) {
   return Object.entries<Kind>(row.kinds ?? KINDS).flatMap(([name, kind]) => {
     const all = conditionsOf(row, kind).filter((conditions) => !row.isException?.(kind, conditions))
     // This step shares no factor with the number of combinations, so all of them get their turn.

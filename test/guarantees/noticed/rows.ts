@@ -33,13 +33,13 @@ export interface Row extends Scenario {
   readonly hasBacklog?: boolean
   /** Whether only `npm run test:long` runs it. */
   readonly isLong?: boolean
+  /** Whether the row does not hold in this case. docs/guarantees.md names the cases that stay silent. */
+  readonly isException?: (kind: Kind, conditions: Conditions) => boolean
 }
 
-export interface StuckRow extends Row {
+interface StuckRow extends Row {
   /** The one of the recommended alarms that fires, or `dead letter` if the event becomes one. */
   readonly raises: 'an alarm' | 'consumer-failing' | 'consumer-crashing' | 'consumer-stalled' | 'dead letter'
-  /** Whether docs/guarantees.md names this as an exception. */
-  readonly isException?: (kind: Kind, conditions: Conditions) => boolean
 }
 
 const kindsWith = (fits: (kind: Kind) => unknown) =>
@@ -218,6 +218,12 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
     },
     {
       ...failing,
+      title: "the handler has asked for an hour, and the limit's table fails only for reads",
+      ...{ kinds: LIMITED, minutes: 180, call: onlyStuck(() => later(HOUR)) },
+      request: denies(/^GetItem.*TRIES#/),
+    },
+    {
+      ...failing,
       title: "a slow limit's table fails only for reads",
       kinds: { '1 a minute': { ...withTurns, rate: [1, 60], timeout: 330 } },
       ...{ minutes: 90, call: onlyStuck(() => fail()), request: denies(/^GetItem.*TRIES#/) },
@@ -321,6 +327,16 @@ export const HEALTHY: readonly Row[] = [
     lambda: (_, { count }) => count('invocation') % 2 === 0 && 'throttles',
   },
   {
+    title: 'Lambda throttles all invocations for 15 minutes',
+    ...{
+      minutes: 90,
+      kinds: { quick: { effects: 'outside', timeout: 10 } },
+      hasBacklog: true,
+      begin: backlog(20),
+    },
+    lambda: (_, { time }) => time() < 15 * MINUTE && 'throttles',
+  },
+  {
     title: '40 events are held for half an hour',
     ...{ minutes: 90, kinds: { ordered: KINDS.ordered }, hasBacklog: true },
     async begin({ send, sleep }) {
@@ -350,6 +366,13 @@ export const HEALTHY: readonly Row[] = [
     ...{ isLong: true, minutes: 180, kinds: MAILING, hasBacklog: true, begin: backlog(700) },
     call: (id, world) =>
       Math.abs(world.time() - 100 * MINUTE) < MINUTE ? pause(15 * MINUTE) : tokens(6)(id, world),
+  },
+  {
+    title: 'one call of a mailing gets a pause of an hour, which ends after 15 minutes',
+    ...{ minutes: 120, kinds: MAILING, hasBacklog: true, begin: backlog(900) },
+    call: (_, { time, count }) => time() > 65 * MINUTE && count('late call') === 1 && pause(HOUR),
+    // A process that has made no other call takes this for a used-up quota.
+    isException: (_, { isCold }) => isCold,
   },
   {
     title: '5% of the calls of a mailing fail',

@@ -189,10 +189,12 @@ export async function simulateAlarms(
     await sleep(0.1)
     await now().call?.(data, world)
   }
-  async function workOnAll(events: readonly { readonly data: string }[]): Promise<void> {
+  async function workOnAll(events: readonly { readonly data: string }[], _tx: unknown): Promise<void> {
     for (const event of events) await work(event)
   }
-  const Job = kind.asksForTurns ? withTurns(work) : (event: { readonly data: string }) => work(event)
+  const withTx = (event: { readonly data: string }, _tx: unknown) => work(event)
+  const plain = kind.effects === 'transaction' ? withTx : (event: { readonly data: string }) => work(event)
+  const Job = kind.asksForTurns ? withTurns(work) : plain
   const verify = async (_: string, id: string) => {
     await now().verify?.(id, world)
     return true
