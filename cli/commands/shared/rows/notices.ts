@@ -1,6 +1,8 @@
 import { readRedriveMessage } from '../../../../lib/dead-letter/redrive-message.js'
 import { keyText, type RowKey } from '../../../../lib/store/row.js'
 import type { Clock } from '../../../../lib/util/clock.js'
+import { CliError } from '../../errors.js'
+import { plural } from '../../text.js'
 import { type Browsed, browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
 import type { AwsClients } from '../aws/clients.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
@@ -48,7 +50,10 @@ export async function findNotice(
   return isComplete ? 'notInQueue' : 'unknown'
 }
 
-/** Deletes these rows' notices from the dead-letter queue, and leaves the others. @throws the SDK's error */
+/**
+ * Deletes these rows' notices from the dead-letter queue, and leaves the others.
+ * @throws CliError if SQS did not delete one of them, the SDK's error
+ */
 export async function deleteNotices(
   clients: AwsClients,
   outbox: OutboxResources & { readonly deadLetterQueueUrl: string },
@@ -59,7 +64,8 @@ export async function deleteNotices(
     rows.flatMap(({ key, diedAt }) => (diedAt === undefined ? [] : deathText({ key, diedAt }))),
   )
   const found = new Set<string>()
-  return browseQueue(clients, {
+  let chosen = 0
+  const browsed = await browseQueue(clients, {
     url: outbox.deadLetterQueueUrl,
     maxMessages: MAX_BROWSED_MESSAGES,
     ...timing,
@@ -68,10 +74,15 @@ export async function deleteNotices(
       const text = death === undefined ? '' : deathText(death)
       if (!wanted.has(text)) return 'putBack'
       found.add(text)
+      chosen += 1
       return 'delete'
     },
     isDone: () => found.size === wanted.size,
   })
+  // A batch call succeeds even if some of its entries fail.
+  if (browsed.deleted < chosen)
+    throw new CliError(`SQS did not delete ${plural(chosen - browsed.deleted, 'notice')}`)
+  return browsed
 }
 
 /** The death that a message reports. Undefined if the message is not one of this outbox's notices. */
