@@ -39,6 +39,7 @@ import {
   validateInbox,
   validateOwnInbox,
 } from './inbox.js'
+import { withoutNulls } from './null-props.js'
 import { type GivenQueueProps, type QueueSettings, queueSettings, validateQueue } from './queues.js'
 import { RateLimit, validateRateLimit } from './rate-limit.js'
 import {
@@ -94,7 +95,8 @@ export interface ConsumerInput {
 
 /** What the props cannot say. */
 export interface ConsumerTraits
-  extends Pick<Selection, 'listedEvents' | 'aggregateTypes' | 'handledTypes' | 'order' | 'guessedStart'> {
+  extends Pick<Selection, 'listedEvents' | 'aggregateTypes' | 'handledTypes' | 'order' | 'guessedStart'>,
+    Pick<QueueSettings, 'isWindowOfBatch'> {
   /** The name that the function's definition must have. */
   readonly definitionName?: string
   /** Whether a write without a `TableName` goes to the user's table that holds the inbox, even with an outbox. */
@@ -117,7 +119,8 @@ const NO_TRAITS: ConsumerTraits = {
 }
 
 /** The older form has no definition. `definition.ts` reads the other one. */
-export function olderFormInput(props: ConsumerInput['props']): ConsumerInput {
+export function olderFormInput(given: ConsumerInput['props']): ConsumerInput {
+  const props = withoutNulls(given)
   const listedEvents = Array.isArray(props?.events) ? props.events.map(listedEvent) : []
   const fix =
     "Use `start: 'first'` in the handler and replay any older events, or use `fifo` instead of `hold`."

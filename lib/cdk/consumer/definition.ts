@@ -21,24 +21,30 @@ import {
 import type { AddDefinedConsumerProps, DefinedOutboxConsumerProps } from './definition-props.js'
 import { fittedRetry } from './fitted-retry.js'
 import { defaultScope } from './handler.js'
+import { withoutNulls } from './null-props.js'
 
 /** @throws OutboxError INVALID_CONFIGURATION for a prop that is unknown, or that the definition decides */
 export function definitionInput(consumer: Construct, definition: unknown, untyped: unknown): ConsumerInput {
   assertArguments(consumer, definition, untyped)
-  const given = untyped as DefinedOutboxConsumerProps
+  const given = withoutNulls(untyped as DefinedOutboxConsumerProps)
   const errors = [...validateNames(given), ...validateAgainst(definition, given)]
   if (errors.length > 0) throw invalidConfiguration(consumer, errors)
   assertPropTypes(consumer, given, CONSUMER_PROP_TYPES)
   const { effects } = definition
+  const sizes = batchSizes(definition, given)
+  const isWindowOfBatch = given.maxBatchingWindow === undefined && sizes.maxBatchingWindow !== undefined
   const props = {
     ...given,
-    ...batchSizes(definition, given),
+    ...sizes,
     ...selectionOf(definition),
     consumerName: given.consumerName ?? definition.name,
     inbox: effects === 'repeatable' ? undefined : { ...given.inbox, effects },
     hold: orderedAggregateType(definition) === undefined ? undefined : { ...given.hold },
   }
-  return { props: { ...props, retry: fittedRetry(consumer, props) }, traits: traitsOf(definition, given) }
+  return {
+    props: { ...props, retry: fittedRetry(consumer, props) },
+    traits: { ...traitsOf(definition, given), isWindowOfBatch },
+  }
 }
 
 const FROM_HERE = {

@@ -41,6 +41,8 @@ export interface QueueSettings {
   readonly visibilityTimeout: Duration
   readonly batchSize: number
   readonly maxBatchingWindow: Duration
+  /** Whether the window is the default of the definition's `batch`, which the user may not know of. */
+  readonly isWindowOfBatch?: boolean
   readonly maxConcurrency?: number
 }
 
@@ -81,6 +83,8 @@ const STANDARD_BATCH = 10_000
 const FIFO_BATCH = 10
 /** The largest batch that Lambda allows without a batching window. */
 export const MAX_BATCH_WITHOUT_WINDOW = 10
+
+export const WINDOW_OF_BATCH = "The definition's `batch` sets that window to 1 second by default"
 
 const UNKNOWN_TIMEOUT =
   "Expected `visibilityTimeout` to be set, because the handler's timeout " +
@@ -126,7 +130,7 @@ export function validateQueue(props: GivenQueueProps, settings: QueueSettings & 
           visibilityTimeout,
           unknownTimeout ? 1 : minVisibility(handlerTimeout, maxBatchingWindow),
           12 * HOUR_SECONDS,
-          "at least six times the handler's timeout plus `maxBatchingWindow`",
+          `at least six times the handler's timeout plus \`maxBatchingWindow\`${settings.isWindowOfBatch ? `. ${WINDOW_OF_BATCH}, so raise \`visibilityTimeout\`, or leave it out` : ''}`,
         )),
     ...validateTries(props, settings),
   ]

@@ -11,7 +11,7 @@ import { finalDuration, finalNumber, finalProperty } from '../synth/final-values
 import { resourceOf, resourcesIn } from '../synth/resource-type.js'
 import { DAY_SECONDS, seconds, type Warning } from '../synth/validation.js'
 import { validateHold } from './hold.js'
-import { type GivenQueueProps, type QueueSettings, validateTries } from './queues.js'
+import { type GivenQueueProps, type QueueSettings, validateTries, WINDOW_OF_BATCH } from './queues.js'
 import type { TriesOptions } from './retry.js'
 
 /** https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_SetQueueAttributes.html */
@@ -162,7 +162,7 @@ export function isSameValue(resource: IConstruct, finalValue: unknown, value: st
 export function userQueueWarnings(
   queue: Queue,
   { handler, mapping }: { readonly handler: IFunction; readonly mapping: IConstruct },
-  { handlerTimeout, maxBatchingWindow, visibilityTimeout }: QueueSettings,
+  { handlerTimeout, maxBatchingWindow, visibilityTimeout, isWindowOfBatch }: QueueSettings,
 ): Warning[] {
   const path = queue.node.path
   const warnings: Warning[] = []
@@ -170,7 +170,7 @@ export function userQueueWarnings(
   if (seconds(visibilityTimeout) < advised)
     warnings.push({
       id: 'ownQueueVisibility',
-      text: `The queue at '${path}' hides a message for ${seconds(visibilityTimeout)} s, so a throttled one can be delivered twice. Set its \`visibilityTimeout\` to at least ${advised} s: six times the handler's timeout, plus the batching window.`,
+      text: `The queue at '${path}' hides a message for ${seconds(visibilityTimeout)} s, so a throttled one can be delivered twice. Set its \`visibilityTimeout\` to at least ${advised} s: six times the handler's timeout, plus the batching window.${isWindowOfBatch ? ` ${WINDOW_OF_BATCH}.` : ''}`,
     })
   if (finalProperty(mapping, 'functionResponseTypes.0') !== 'ReportBatchItemFailures')
     warnings.push({

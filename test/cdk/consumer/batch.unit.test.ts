@@ -6,7 +6,13 @@ import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
+import {
+  handlerFunction,
+  ORDERED,
+  setUpConsumerStack,
+  setUpOlderConsumerStack,
+  TRANSACTIONAL,
+} from '../../support/cdk/consumer-stack.js'
 import { warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const BATCH = { definition: { effects: 'transaction', batch: { maxEvents: 50 } } } as const
@@ -82,4 +88,42 @@ it('refuses a FIFO queue, and `batch` among the props', () => {
   expect(() => setUpConsumerStack({ ...TRANSACTIONAL, batch: { maxEvents: 5 } })).toThrow(
     /`batch`.*`defineConsumer`/,
   )
+})
+
+it('says that `batch` set the window, if the visibility timeout is too short for it', () => {
+  const short = { visibilityTimeout: Duration.seconds(18) }
+  expect(() => setUpConsumerStack({ ...BATCH, ...short })).toThrow(
+    /`visibilityTimeout` to be 19 to .*`batch` sets that window to 1 second by default/,
+  )
+  expect(() => setUpConsumerStack({ ...BATCH, ...short, maxBatchingWindow: Duration.seconds(1) })).toThrow(
+    "(at least six times the handler's timeout plus `maxBatchingWindow`)",
+  )
+  const { stack } = setUpConsumerStack((scope) => ({
+    ...BATCH,
+    ...ownQueue(scope),
+    handler: handlerFunction(scope, 'Slow', { timeout: Duration.seconds(20) }),
+  }))
+  expect(JSON.stringify(warningsOf(stack))).toMatch(/at least 121 s.*`batch` sets that window to 1 second/)
+})
+
+it.each([
+  ['with `batch`', (props: object) => setUpConsumerStack({ ...BATCH, ...props })],
+  ['in the older form', (props: object) => setUpOlderConsumerStack({ ...props })],
+])('takes `null` for a prop that is left out, %s', (_, setUp) => {
+  const names = ['maxBatchingWindow', 'batchSize', 'maxConcurrency', 'visibilityTimeout', 'retention']
+  const others = ['filter', 'queue', 'rule', 'backlogAlarmAfter', 'encryptionKey']
+  const nulls = Object.fromEntries([...names, ...others].map((name) => [name, null]))
+  expect(setUp(nulls).template().toJSON()).toEqual(setUp({}).template().toJSON())
+})
+
+it.each([
+  ['inbox', ['table', 'ttl']],
+  ['retry', ['giveUpAfter', 'backoffBase', 'backoffCap', 'keepDeadLettersFor']],
+  ['hold', ['deadline', 'retryAfter']],
+])('takes `null` for a member of `%s` that is left out', (prop, names) => {
+  const templateWith = (members: object): unknown =>
+    setUpConsumerStack({ ...ORDERED, [prop]: members })
+      .template()
+      .toJSON()
+  expect(templateWith(Object.fromEntries(names.map((name) => [name, null])))).toEqual(templateWith({}))
 })
