@@ -157,7 +157,9 @@ export function assertEventInput(type: string, input: EventInput<unknown>): void
       'be an event that the handler has received, or null',
       undefined,
       type,
-      'a value without `eventId`',
+      typeof cause === 'string'
+        ? 'a string. Pass the event itself, not its ID: `cause: event`'
+        : 'a value without `eventId`. Pass the event itself: `cause: event`',
     )
 }
 

@@ -2,6 +2,7 @@ import { isDeepStrictEqual, types } from 'node:util'
 import { OutboxError } from '../errors.js'
 import { isObject } from '../util/guards.js'
 import { warnOnce } from '../util/warn-once.js'
+import { nameAction, type OfHandler } from './action-names.js'
 
 /** Each of the caller's objects, at any depth, with its copy. */
 type Copies = Map<object, unknown>
@@ -34,7 +35,7 @@ export class AddedAction<Action extends { readonly TableName?: string }> {
    * @throws OutboxError INVALID_CONFIGURATION if one of its objects was changed and added again, because the change was
    * then meant for the later action
    */
-  seal(index: number): Action {
+  seal(index: number, handler: OfHandler | undefined): Action {
     const now = deepCopy(this.#action, new Map())
     const changed = (Object.keys(now) as (keyof Action & string)[]).find(
       (part) => !isDeepStrictEqual(now[part], this.#asAdded[part]),
@@ -43,7 +44,7 @@ export class AddedAction<Action extends { readonly TableName?: string }> {
     if ([...this.#copies].some(([object, copy]) => !isDeepStrictEqual(copy, lastAdded.get(object))))
       throw new OutboxError(
         'INVALID_CONFIGURATION',
-        `An object in the \`${changed}\` of action ${index} was changed and then used in another action, so both ` +
+        `An object in the \`${changed}\` of ${nameAction(index, handler)} was changed and then used in another action, so both ` +
           'would write the later values; nothing was written. Create a new object for each action',
         { path: `actions[${index}].${changed}`, action: index },
       )

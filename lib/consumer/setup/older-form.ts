@@ -2,6 +2,7 @@
 
 import { invalidOption } from '../../errors.js'
 import { isObject } from '../../util/guards.js'
+import { warnOfTurnsInTransaction } from '../message/with-turns.js'
 import type { ConsumerOptions, HoldSettings } from './consumer-options.js'
 import { type ConsumerSettings, commonSettings } from './consumer-settings.js'
 
@@ -30,6 +31,7 @@ const NO_TRANSACTION = "take `event` only: the transaction `tx` needs `inbox: { 
 export function olderFormSettings(options: ConsumerOptions): ConsumerSettings {
   assertOptions(options)
   const { name, events, inbox, hold, allEventsOf, onUnknown } = options
+  if (inbox?.effects === 'transaction') warnOfTurns(options)
   const getsAllEvents = allEventsOf !== undefined
   return {
     ...commonSettings(options, inbox?.effects),
@@ -48,6 +50,12 @@ export function olderFormSettings(options: ConsumerOptions): ConsumerSettings {
     expectsRetries: false,
     logErrorMessages: false,
   }
+}
+
+function warnOfTurns({ events, onUnknown }: ConsumerOptions): void {
+  for (const { definition, handler } of events)
+    warnOfTurnsInTransaction(handler, `The handler \`${definition.type}\``)
+  if (typeof onUnknown === 'function') warnOfTurnsInTransaction(onUnknown, 'The handler `onUnknown`')
 }
 
 function holdOf({

@@ -1,0 +1,124 @@
+import { describe, expect, expectTypeOf, it } from 'vitest'
+import {
+  type ConsumerHandlers,
+  defineConsumer,
+  type Outbox,
+  on,
+  type Transaction,
+  withTurns,
+} from '../../../lib/index.js'
+import { recordConsumer } from '../../../lib/testing/index.js'
+import { orderPaid, thingHappened } from '../../support/events.js'
+import { emittedWarnings } from '../../support/output.js'
+import { add, defineTotals, payments } from './set-up.js'
+
+const warnings = emittedWarnings()
+const totals = defineTotals(8)
+const single = defineConsumer('Single', { events: [orderPaid], effects: 'transaction' })
+
+it("a function that returns a batch handler compiles with the annotations of `recordConsumer`'s docstring", async () => {
+  const { deliver, writes } = recordConsumer(
+    totals,
+    (_outbox: Outbox): ConsumerHandlers<typeof totals> =>
+      (events, tx) => {
+        expectTypeOf(events[0]?.data.cents).toEqualTypeOf<number | undefined>()
+        tx.update(add(events.length))
+      },
+  )
+  await deliver(...payments('ab'))
+  expect(writes).toHaveLength(1)
+})
+
+describe('`withTurns`', () => {
+  const asking = withTurns((_event: object, turn) => turn())
+  const turnWarnings = (): string[] =>
+    warnings().filter((text) => text.startsWith('OUTBOX_TURNS_IN_TRANSACTION'))
+
+  it.each<[string, () => unknown, string]>([
+    ['a handler', () => recordConsumer(single, { OrderPaid: asking }), 'handler `OrderPaid`'],
+    [
+      'a handler with an outbox',
+      () => recordConsumer(single, () => ({ OrderPaid: asking })),
+      'handler `OrderPaid`',
+    ],
+    ['a batch handler', () => recordConsumer(totals, () => asking), 'batch handler'],
+    [
+      'the older form',
+      () => recordConsumer({ inbox: { effects: 'transaction' }, events: [on(orderPaid, asking)] }),
+      'handler `OrderPaid`',
+    ],
+  ])('gets a warning at the start in a transaction: %s', (_, record, handler) => {
+    record()
+    expect(turnWarnings()).toEqual([expect.stringContaining(handler)])
+    expect(turnWarnings()[0]).toMatch(/no `tx`.*Remove `withTurns`.*`effects: 'outside'`/)
+  })
+
+  it('still runs a handler that never uses `tx`', async () => {
+    await expect(
+      recordConsumer(single, { OrderPaid: asking }).deliver(...payments('a')),
+    ).resolves.toBeUndefined()
+  })
+
+  it('gets no warning with other effects', () => {
+    const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
+    recordConsumer(mail, { OrderPaid: asking })
+    recordConsumer({ events: [on(orderPaid, asking)] })
+    expect(warnings()).toEqual([])
+  })
+})
+
+describe("an error counts only the handler's actions:", () => {
+  const key = { pk: 'A', sk: 'A' }
+  const withDate = { Item: { ...key, at: new Date(0) } }
+
+  it.each<[string, (tx: Transaction) => unknown, string]>([
+    [
+      'two writes to one item',
+      (tx) => [tx.update(add(1)), tx.update(add(1))],
+      "The handler's actions 0 and 1 target the same item; DynamoDB allows one action per item. Merge them",
+    ],
+    [
+      'an item that is too large',
+      (tx) => tx.put({ Item: { ...key, text: 'x'.repeat(500_000) } }),
+      "The item of the handler's action 0 has",
+    ],
+    ['a value that DynamoDB refuses', (tx) => tx.put(withDate), "`at` of the handler's action 0"],
+    [
+      'such a value after a read',
+      (tx) => tx.get({ Key: key }).then(() => tx.put(withDate)),
+      "`at` of the handler's action 0",
+    ],
+    [
+      'a write without its item',
+      (tx) => tx.put({} as never),
+      "Expected the handler's action 0 to have `Item`",
+    ],
+    [
+      'an object that two actions share',
+      (tx) => {
+        const Item = { ...key }
+        tx.put({ Item })
+        tx.put({ Item: Object.assign(Item, { sk: 'B' }) })
+      },
+      "`Item` of the handler's action 0",
+    ],
+    [
+      'too many actions',
+      (tx) => Array.from({ length: 100 }, (_, sk) => tx.put({ Item: { pk: 'A', sk: String(sk) } })),
+      '101 actions, including its events and 1 that the inbox adds',
+    ],
+  ])('%s', async (_, write, message) => {
+    const batch = recordConsumer(totals, (_events, tx) => write(tx))
+    await expect(batch.deliver(...payments('ab'))).rejects.toThrow(message)
+    const alone = recordConsumer(single, { OrderPaid: (_event, tx) => write(tx) })
+    await expect(alone.deliver(...payments('a'))).rejects.toThrow(message)
+  })
+})
+
+it.each([
+  ['an ID', /got a string\. Pass the event itself, not its ID: `cause: event`/],
+  [{}, /got a value without `eventId`\. Pass the event itself: `cause: event`/],
+])('`create` says to pass the event instead of the cause %j', (cause, message) => {
+  const input = { aggregateId: 'x', data: { text: '' }, cause: cause as never }
+  expect(() => thingHappened.create(input)).toThrow(message)
+})
