@@ -18,6 +18,8 @@ export interface DeploySettings {
   /** @default 30 */
   readonly timeout?: number
   readonly batchSize?: number
+  readonly batchingWindow?: number
+  readonly maxConcurrency?: number
   readonly fifo?: boolean
   readonly giveUpAfter?: number
   readonly backlogAlarmAfter?: number
@@ -46,6 +48,8 @@ export function deployConsumers(definition: ConsumerDefinition, settings: Deploy
   for (const name of names)
     new OutboxConsumer(stack, name, definition, {
       ...{ eventBus, rateLimit, batchSize, fifo, source: 'shop', consumerName: name },
+      maxBatchingWindow: duration(settings.batchingWindow),
+      maxConcurrency: settings.maxConcurrency,
       handler: handlerFunction(stack, `F${name}`, { timeout: Duration.seconds(timeout) }),
       retry: giveUpAfter === undefined ? undefined : { giveUpAfter: Duration.seconds(giveUpAfter) },
       backlogAlarmAfter: duration(settings.backlogAlarmAfter),
@@ -58,7 +62,7 @@ export function deployConsumers(definition: ConsumerDefinition, settings: Deploy
     Object(resources.find(([name]) => new RegExp(`^${id}[\\dA-F]{8}$`).test(name))?.[1]).Properties
   const allAlarms = Object.values(template.findResources('AWS::CloudWatch::Alarm'))
   return names.map((name) => {
-    const { BatchSize, ScalingConfig } = find(`${name}Mapping`)
+    const { BatchSize, MaximumBatchingWindowInSeconds, ScalingConfig } = find(`${name}Mapping`)
     const { VisibilityTimeout, RedrivePolicy } = find(`${name}Queue`)
     const environment = variablesAsText(find(`F${name}`).Environment.Variables)
     const arn = fifo ? 'queue.fifo' : 'queue'
@@ -67,6 +71,7 @@ export function deployConsumers(definition: ConsumerDefinition, settings: Deploy
     return {
       environment,
       batchSize: Number(BatchSize),
+      batchingWindow: Number(MaximumBatchingWindowInSeconds ?? 0),
       invocations: Number(ScalingConfig?.MaximumConcurrency ?? POLLERS_WITHOUT_LIMIT),
       queue: { arn, visibilitySeconds: VisibilityTimeout, maxReceiveCount: RedrivePolicy.maxReceiveCount },
       /** By the last part of their names, such as `consumer-stalled`. */

@@ -89,8 +89,8 @@ export class ModelledQueue implements ConsumerQueue {
   /** Waits until there are messages, and the mapping is on. */
   async receive(batchSize: number, isOff = () => false): Promise<QueueRecord[]> {
     for (;;) {
-      const batch = isOff() ? [] : this.#takeVisible(batchSize)
-      if (batch.length > 0) return batch.map((message) => this.#recordOf(message))
+      const batch = isOff() ? [] : this.receiveNow(batchSize)
+      if (batch.length > 0) return batch
       const hidden = [...this.#messages.values()].filter(({ visibleAt }) => visibleAt > Date.now())
       const next = Math.min(...hidden.map(({ visibleAt }) => visibleAt))
       let timer: NodeJS.Timeout | undefined
@@ -100,6 +100,11 @@ export class ModelledQueue implements ConsumerQueue {
       })
       clearTimeout(timer)
     }
+  }
+
+  /** Does not wait, so the result can be empty. */
+  receiveNow(batchSize: number): QueueRecord[] {
+    return this.#takeVisible(batchSize).map((message) => this.#recordOf(message))
   }
 
   delete(ids: readonly string[]): void {
@@ -131,11 +136,12 @@ export class ModelledQueue implements ConsumerQueue {
 
   #takeVisible(batchSize: number): Message[] {
     const { visibilitySeconds, maxReceiveCount, retriesGoLast } = this.#settings
-    const isHidden = ({ visibleAt }: Message) => visibleAt > Date.now()
-    const all = [...this.#messages.values()]
-    const blocked = new Set(this.#isFifo ? all.filter(isHidden).map(({ group }) => group) : [])
+    const now = Date.now()
+    const isHidden = ({ visibleAt }: Message) => visibleAt > now
+    const blocking = this.#isFifo ? [...this.#messages.values()].filter(isHidden) : []
+    const blocked = new Set(blocking.map(({ group }) => group))
     const batch: Message[] = []
-    for (const message of all) {
+    for (const message of this.#messages.values()) {
       if (batch.length === batchSize) break
       if (isHidden(message) || blocked.has(message.group)) continue
       if (message.receives >= maxReceiveCount) {
@@ -149,8 +155,9 @@ export class ModelledQueue implements ConsumerQueue {
       message.visibleAt = Date.now() + visibilitySeconds * 1000
       this.mostReceives = Math.max(this.mostReceives, message.receives)
       batch.push(message)
-      if (retriesGoLast && this.#messages.delete(message.id)) this.#messages.set(message.id, message)
     }
+    for (const message of batch)
+      if (retriesGoLast && this.#messages.delete(message.id)) this.#messages.set(message.id, message)
     return batch
   }
 
