@@ -1,5 +1,6 @@
 import type { Check } from '../check.js'
 import { ALARM_CHECKS } from './alarms.js'
+import { CONSUMER_BATCH } from './batch.js'
 import { BUS_CHECKS } from './bus.js'
 import { BUS_REPLAY_ID } from './bus-replay.js'
 import { TRANSACTION_CONFLICTS, TRANSACTION_TOKEN } from './conflicts.js'
@@ -27,6 +28,7 @@ export const CHECKS: readonly Check[] = [
   ...DELIVERY_CHECKS,
   ...CONSUMER_CHECKS,
   CONSUMER_RATE_LIMIT,
+  CONSUMER_BATCH,
   ...RETRY_CHECKS,
   ...STREAM_CHECKS,
   ...OUTAGE_CHECKS,

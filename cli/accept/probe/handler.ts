@@ -1,7 +1,9 @@
 import { documentClient } from '../../../lib/aws/clients.js'
+import { ENVIRONMENT } from '../../../lib/environment.js'
 import type { InvocationContext } from '../../../lib/util/clock.js'
+import { batchConsumer } from './batch-consumer.js'
 import type { ProbeApi } from './protocol.js'
-import { commit, type QueueBatch, type QueueHandler, recordingConsumer } from './service.js'
+import { BATCHED, commit, type QueueBatch, type QueueHandler, recordingConsumer } from './service.js'
 
 // Only the acceptance stack deploys this function. protocol.ts explains it.
 const table = documentClient()
@@ -25,6 +27,7 @@ export async function handler(
   context: InvocationContext,
 ): Promise<unknown> {
   if ('action' in event) return api[event.action](event.request as never)
-  consume ??= recordingConsumer(table)
+  consume ??=
+    process.env[ENVIRONMENT.consumerName] === BATCHED.name ? batchConsumer(table) : recordingConsumer(table)
   return consume(event, context)
 }

@@ -17,13 +17,20 @@ export interface ProbeApi {
 export const SOURCE = 'acceptance'
 
 /** Each kind of aggregate has one event type of the same name, and its own consumers. */
-export type AggregateType = 'Standard' | 'Fifo' | 'Limited'
+export type AggregateType = 'Standard' | 'Fifo' | 'Limited' | 'Batched'
 
 /** The consumers of `Limited`, which share a rate limit of `STARTS_PER_SECOND`. */
 export const LIMITED_CONSUMERS: readonly string[] = ['Bulk', 'Urgent']
 export const STARTS_PER_SECOND = 2
 /** Each of those consumers records the effects of all aggregates under this ID. */
 export const STARTS_ID = 'starts'
+
+/** The `batch.maxEvents` of the consumer `Batched`. The text of each of its events is an amount. */
+export const BATCH_EVENTS = 50
+/** That consumer keeps the `sum` of the amounts and the number of `events` under this ID. */
+export const TOTAL_ID = 'total'
+/** It keeps the `reports` of its invocations under this ID. */
+export const BATCHES_ID = 'batches'
 
 /** A consumer's handler fails for an event with this text, and asks to wait for `GIVE_UP_SECONDS`. */
 export const FAILING_TEXT = 'fail'
@@ -116,6 +123,23 @@ export interface Effect {
   readonly at: number
   /** The group of the event's message. Only a FIFO queue has groups. */
   readonly group?: string
+}
+
+/** What the consumer `Batched` did in one invocation. */
+export interface BatchReport {
+  /** How many messages Lambda passed to it. */
+  readonly size: number
+  /** The IDs of the messages that it did not give back to the queue. */
+  readonly finished: readonly string[]
+  readonly commits: readonly TimedCommit[]
+  readonly startedAt: number
+  readonly endedAt: number
+}
+
+export interface TimedCommit {
+  readonly events: number
+  /** How long the call of `TransactWriteItems` took, including the SDK's work. */
+  readonly milliseconds: number
 }
 
 /** If a message has this attribute, the consumer writes `RECEIPT#<messageId>` when it has finished with it. */

@@ -12,6 +12,7 @@ import type { Transaction } from '../../../lib/outbox/transaction.js'
 import type { InvocationContext } from '../../../lib/util/clock.js'
 import {
   type AggregateType,
+  BATCH_EVENTS,
   type CommitRequest,
   type CommittedEvent,
   type Effect,
@@ -35,6 +36,7 @@ const DEFINITIONS = {
   Standard: defineEvent('Standard', { version: 1, aggregateType: 'Standard', schema }),
   Fifo: defineEvent('Fifo', { version: 1, aggregateType: 'Fifo', schema }),
   Limited: defineEvent('Limited', { version: 1, aggregateType: 'Limited', schema }),
+  Batched: defineEvent('Batched', { version: 1, aggregateType: 'Batched', schema }),
 }
 
 type RecordingConsumer = ConsumerDefinition<ConsumedDefinition, 'transaction'>
@@ -53,6 +55,12 @@ export const CONSUMERS: Readonly<Record<'ordered' | 'standard' | 'fifo' | 'verif
 /** The consumers that share a rate limit. Their handler records when it started. */
 export const LIMITED: readonly ConsumerDefinition<ConsumedDefinition, 'outside'>[] = LIMITED_CONSUMERS.map(
   (name) => defineConsumer(name, { events: [DEFINITIONS.Limited], effects: 'outside' }),
+)
+
+/** The consumer with `batch`. Its handler is in batch-consumer.ts. */
+export const BATCHED: RecordingConsumer & { readonly batch: { readonly maxEvents: number } } = defineConsumer(
+  'Batched',
+  { events: [DEFINITIONS.Batched], effects: 'transaction', batch: { maxEvents: BATCH_EVENTS } },
 )
 
 /** No event of its type is ever sent, so its handler never runs. */
