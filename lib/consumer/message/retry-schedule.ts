@@ -33,7 +33,10 @@ const MAX_JITTER_SECONDS = 15 * 60
 const MAX_TURN_WAIT_SECONDS = 15 * 60
 /** A longer pause of a rate limit ends after this many seconds, and the next call finds out whether it is still needed. */
 export const MAX_PAUSE_SECONDS: number = 15 * 60
-/** In its first day, a message that an error has kept from starting comes again within a minute, until it has this surplus. */
+/**
+ * In its first day, a message that an error has kept from starting comes again within a minute. That ends once it has
+ * `surplus` more receives than waiting for turns could explain.
+ */
 const AFTER_ERROR = { seconds: 60, untilAge: 24 * 60 * 60, surplus: 5 } as const
 
 /** A message's failures and crashes so far. Times are milliseconds since the epoch. */
