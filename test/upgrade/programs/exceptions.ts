@@ -232,4 +232,16 @@ export const EXCEPTIONS: readonly Exception[] = [
     releases: ['0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0', '0.8.0', '0.9.0', '0.10.0', '0.11.0', '0.12.0', '0.13.0'],
     edits: [['event/check-input.unit', 'causationId, context, correlationId', 'causationId, cause, context, correlationId']],
   },
+  {
+    why: 'Throttling or a conflict failed all events of a run, although only one of them was affected.',
+    releases: ['0.14.0'],
+    edits: [
+      ['consumer/batch/batches.unit', "{ sentAt }))).toEqual(failures(0, 1, 2))\n    expect([runs, deadLetters, [...lastTries]]).toEqual([['abc'],", "{ sentAt }))).toEqual(failures(1))\n    expect([runs, deadLetters, [...lastTries]]).toEqual([['abc', ...'abc'],"],
+      ['consumer/batch/batches.unit', "[runs.slice(1), deadLetters.length]).toEqual([['a', 'b', 'c'], 1])", "[runs.slice(4), deadLetters.length]).toEqual([['b'], 1])"],
+      ['consumer/batch/batches.unit', "toEqual(failures(0, 1, 2))\n    expect(runs).toEqual(['abc'])", "toEqual(failures(0))\n    expect(runs.filter((run) => run !== 'ab')).toEqual(['abc', ...'abc'])"],
+      ['consumer/batch/batches.unit', 'toEqual([2, 2, 2])', 'toEqual([2, 2, 2, 1, 1])'],
+      ['consumer/batch/batches.unit', "toEqual(['ab', 'cd', 'e'])", "toEqual(['ab', ...'abcde'])"],
+      ['consumer/batch/batches.unit', "toEqual(['abc', 'd', 'efg'])", "toEqual([...'abcdefg'])"],
+    ],
+  },
 ]
