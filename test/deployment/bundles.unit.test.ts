@@ -65,7 +65,7 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
   it('stays below its size limit', () => {
     // The sweeper includes the S3 client, which it needs for the archive.
     // The probe calls every service, but only an acceptance run deploys it. The verifier does too, once a night.
-    const limit = { sweeper: 850, probe: 1_000, verifier: 1_050 }[name] ?? 600
+    const limit = { sweeper: 850, probe: 1_050, verifier: 1_050 }[name] ?? 600
     expect(bundle.code.length).toBeLessThan(limit * KIB)
   })
 

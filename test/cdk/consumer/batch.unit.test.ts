@@ -72,13 +72,13 @@ it("leaves the user's own mapping as it is", () => {
   })
 })
 
-it('changes no resource but the mapping, and no right', () => {
+it('changes no right, and no resource but the mapping and the alarm that depends on its batch size', () => {
   const [single, batch] = [TRANSACTIONAL, BATCH].map(
     (props) => setUpConsumerStack(props).template().toJSON()['Resources'],
   )
   expect(Object.keys(batch)).toEqual(Object.keys(single))
   const changed = Object.keys(batch).filter((id) => JSON.stringify(batch[id]) !== JSON.stringify(single[id]))
-  expect(changed.map((id) => batch[id].Type)).toEqual([MAPPING])
+  expect(changed.map((id) => batch[id].Type)).toEqual([MAPPING, 'AWS::CloudWatch::Alarm'])
 })
 
 it('refuses a FIFO queue, and `batch` among the props', () => {
