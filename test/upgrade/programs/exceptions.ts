@@ -239,7 +239,9 @@ export const EXCEPTIONS: readonly Exception[] = [
       ['consumer/batch/batches.unit', "{ sentAt }))).toEqual(failures(0, 1, 2))\n    expect([runs, deadLetters, [...lastTries]]).toEqual([['abc'],", "{ sentAt }))).toEqual(failures(1))\n    expect([runs, deadLetters, [...lastTries]]).toEqual([['abc', ...'abc'],"],
       ['consumer/batch/batches.unit', "[runs.slice(1), deadLetters.length]).toEqual([['a', 'b', 'c'], 1])", "[runs.slice(4), deadLetters.length]).toEqual([['b'], 1])"],
       ['consumer/batch/batches.unit', "toEqual(failures(0, 1, 2))\n    expect(runs).toEqual(['abc'])", "toEqual(failures(0))\n    expect(runs.filter((run) => run !== 'ab')).toEqual(['abc', ...'abc'])"],
-      ['consumer/batch/batches.unit', 'toEqual([2, 2, 2])', 'toEqual([2, 2, 2, 1, 1])'],
+      ['consumer/batch/batches.unit', 'failures(0, 1))\n    expect(sizes).toEqual([2, 2, 2])', 'failures())\n    expect(sizes.slice(0, 4)).toEqual([2, 2, 2, 1])'],
+      // The recorder cannot read an item after an update, and the second single run now reads what the first has written.
+      ['consumer/batch/batches.unit', 'add(0).Key })\n        tx.update(add(events.length))', 'add(0).Key })\n        tx.put({ Item: add(0).Key })'],
       ['consumer/batch/batches.unit', "toEqual(['ab', 'cd', 'e'])", "toEqual(['ab', ...'abcde'])"],
       ['consumer/batch/batches.unit', "toEqual(['abc', 'd', 'efg'])", "toEqual([...'abcdefg'])"],
     ],
