@@ -5,6 +5,7 @@ import {
   DeleteEventSourceMappingCommand,
   GetEventSourceMappingCommand,
   LambdaClient,
+  PutFunctionConcurrencyCommand,
   UpdateEventSourceMappingCommand,
 } from '@aws-sdk/client-lambda'
 import { describe, expect, it, vi } from 'vitest'
@@ -212,6 +213,29 @@ describe('an enabled stream mapping', () => {
     await cloud.clock.advance('5s')
     expect(ages[0]).toBeGreaterThanOrEqual(3_600_000)
     expect(ages[0]).toBeLessThan(3_700_000)
+  })
+
+  it('records no IteratorAge while the function is throttled, and one once the batch has run', async () => {
+    const { cloud, lambda, create, put } = await setUp()
+    const FunctionName = cloud.physicalId('Reader')
+    const reserve = (count: number): Promise<unknown> =>
+      lambda.send(new PutFunctionConcurrencyCommand({ FunctionName, ReservedConcurrentExecutions: count }))
+    const ages: number[] = []
+    cloud.listen({
+      onMetric: ({ name, value }) => {
+        if (name === 'IteratorAge') ages.push(value)
+      },
+    })
+    await reserve(0)
+    await create()
+    await put('order', '1')
+    await cloud.clock.advance('1m')
+    expect(ages).toEqual([])
+
+    await reserve(1)
+    await cloud.clock.advance('15s')
+    expect(ages).toHaveLength(1)
+    expect(ages[0]).toBeGreaterThanOrEqual(60_000)
   })
 })
 
