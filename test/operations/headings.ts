@@ -2,6 +2,8 @@
 
 export const NO_ALARM = 'No alarm fired'
 
+export const STREAM_FUNCTION = 'A stream function is stuck'
+
 export const DELIVERY = [
   'Not sure? Start here',
   'oldest-pending-age',

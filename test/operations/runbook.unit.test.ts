@@ -13,6 +13,7 @@ import {
   REPAIRS,
   SERVICE_ALARMS,
   SERVICE_PROCEDURES,
+  STREAM_FUNCTION,
   SWEEPS,
 } from './headings.js'
 
@@ -32,6 +33,7 @@ const inlineCode = sections.flatMap(({ text }) =>
 
 const tested: readonly string[] = [
   NO_ALARM,
+  STREAM_FUNCTION,
   ...DELIVERY,
   ...SWEEPS,
   ...DEAD_LETTERS,
