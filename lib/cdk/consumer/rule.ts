@@ -78,6 +78,9 @@ interface ConsumerRuleSource {
  * attempts, or immediately if a permission is missing.
  * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-rule-retry-policy.html
  *
+ * Both queues' policies name the rule's generated ARN, so they are created after the rule, and an event in between is
+ * dropped. To create them first, we would have to name the rule, which replaces it, or let other rules send too.
+ *
  * The target is not the CDK's `SqsQueue`: with a key, that one lets every rule of the account send to the queue, and
  * gives EventBridge no key for the undelivered queue.
  *
