@@ -1,10 +1,12 @@
 import { setImmediate as turn } from 'node:timers/promises'
+import { marshall } from '@aws-sdk/util-dynamodb'
 import type { DynamoDBRecord } from 'aws-lambda'
 import type { Outbox } from 'serverless-outbox'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { eventsOf, orderChanged } from '../../examples/recipes/stream-function/events.js'
 import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
+import * as wholeItem from '../../examples/recipes/stream-function/whole-item.js'
 
 beforeEach(() => void vi.stubEnv('PUBLISHER_ID', 'orders'))
 afterEach(() => void vi.unstubAllEnvs())
@@ -15,6 +17,19 @@ function change(item: string, number: number): DynamoDBRecord {
   const Keys = Object.fromEntries(number === 2 ? keys.reverse() : keys)
   return { eventID: `${item}/${number}`, dynamodb: { Keys, NewImage: { orderId: { S: item } } } }
 }
+
+/** Two changes of an order that also has a set, a map and an email address. */
+const CHANGES_OF_FULL_ORDER: DynamoDBRecord[] = ['placed', 'paid'].map((status, index) => {
+  const item = {
+    orderId: 'a',
+    status,
+    email: 'ada@example.com',
+    tags: new Set(['gift']),
+    box: { sizes: new Set([2]) },
+  }
+  const { eventID, dynamodb } = change('a', index + 1)
+  return { eventID, dynamodb: { ...dynamodb, NewImage: marshall(item) as never } }
+})
 
 /** An item's first transaction is the slowest, so a later one would overtake it. */
 function setUp(failing?: string) {
@@ -48,10 +63,14 @@ it("stops at an item's failed record, and fails the batch once the other items a
   const { state, publish } = setUp('a/1')
   await expect(publish([change('a', 1), change('a', 2), change('b', 1), change('b', 2)])).rejects.toThrow()
   expect(state.committed).toEqual(['b/1', 'b/2'])
-  expect(log).toHaveBeenCalledExactlyOnceWith(
-    'Could not publish the record a/1: SyntaxError',
-    expect.arrayContaining([expect.stringContaining('transact')]),
-  )
+  expect(log).toHaveBeenCalledOnce()
+  expect(JSON.parse(log.mock.lastCall?.[0])).toEqual({
+    message: 'A stream record could not be published',
+    eventID: 'a/1',
+    keys: { pk: { S: 'a' }, sk: { S: 'ORDER' } },
+    reason: 'SyntaxError',
+    frames: expect.arrayContaining([expect.stringContaining('transact')]),
+  })
   expect(String(log.mock.calls)).not.toContain('ada@')
 })
 
@@ -60,17 +79,55 @@ it("names an invalid event's type and field in the log, but not its value", asyn
   const data = { orderId: ['ada@example.com'] as never }
   const invalid = () => [orderChanged.create({ aggregateId: 'a', data })]
   await expect(publishRecords([change('a', 1)], { ...recordOutbox(), eventsOf: invalid })).rejects.toThrow()
-  expect(log.mock.lastCall?.[0]).toBe(
-    'Could not publish the record a/1: INVALID_EVENT OrderChanged data.orderId',
-  )
+  expect(JSON.parse(log.mock.lastCall?.[0]).reason).toBe('INVALID_EVENT OrderChanged data.orderId')
   expect(String(log.mock.calls)).not.toContain('ada@')
+})
+
+it("logs an item's keys in one field only, and none of its other attributes", async () => {
+  const log = vi.spyOn(console, 'error').mockImplementation(() => {})
+  const { publish } = setUp('a/1')
+  const failure = await publish(CHANGES_OF_FULL_ORDER).catch((error: AggregateError) => error.errors)
+  const { keys, ...otherFields } = JSON.parse(log.mock.lastCall?.[0])
+  expect(keys).toEqual({ pk: { S: 'a' }, sk: { S: 'ORDER' } })
+  expect(JSON.stringify(otherFields)).not.toMatch(/ORDER|ada@|gift|placed/)
+  // Lambda logs the error too.
+  expect(failure).toEqual([new Error('The record a/1 has failed: SyntaxError')])
+})
+
+it('publishes only the named fields of an item that has a set', async () => {
+  const { outbox, events } = recordOutbox()
+  await publishRecords(CHANGES_OF_FULL_ORDER, { outbox, eventsOf })
+  expect(events.map(({ data }) => data)).toEqual([
+    { orderId: 'a', status: 'placed' },
+    { orderId: 'a', status: 'paid' },
+  ])
+})
+
+it('publishes a whole item as `JSON.stringify` wrote it, with `{}` for each set', async () => {
+  const { outbox, events } = recordOutbox()
+  await publishRecords(CHANGES_OF_FULL_ORDER, { outbox, eventsOf: wholeItem.eventsOf })
+  const rest = { orderId: 'a', email: 'ada@example.com', tags: {}, box: { sizes: {} } }
+  expect(events.map(({ data }) => data)).toEqual([
+    { ...rest, status: 'placed' },
+    { ...rest, status: 'paid' },
+  ])
+})
+
+it('turns a set at any depth into an array with `convertSetToArray`', () => {
+  const detail = { tags: new Set(['gift']), box: { sizes: new Set([2]) } }
+  expect(JSON.stringify(detail, wholeItem.convertSetToArray)).toBe('{"tags":["gift"],"box":{"sizes":[2]}}')
+})
+
+it("lets a test import the handler without the outbox's environment variables", async () => {
+  const { handler } = await import('../../examples/recipes/stream-function/handler.js')
+  await expect(handler({ Records: [] })).resolves.toBeUndefined()
 })
 
 it('fails the batch if `eventsOf` returns an event without a list, instead of skipping it', async () => {
   const log = vi.spyOn(console, 'error').mockImplementation(() => {})
   const single = (record: DynamoDBRecord) => eventsOf(record)[0] as never
   await expect(publishRecords([change('a', 1)], { ...recordOutbox(), eventsOf: single })).rejects.toThrow()
-  expect(log.mock.lastCall?.[0]).toBe('Could not publish the record a/1: TypeError')
+  expect(JSON.parse(log.mock.lastCall?.[0]).reason).toBe('TypeError')
 })
 
 it('publishes a record once for each function that reads it, although they share an outbox', async () => {

@@ -42,10 +42,17 @@ function groupByItem(records: DynamoDBRecord[]): Iterable<DynamoDBRecord[]> {
 }
 
 /** An error's message can quote the item, so the log only gets its code, the event's field, and the stack's frames. */
-function logFailure({ eventID }: DynamoDBRecord, error: unknown): Error {
+function logFailure({ eventID, dynamodb }: DynamoDBRecord, error: unknown): Error {
   const { name, stack } = Object(error)
   const facts = isOutboxError(error) ? [error.code, error.details.eventType, error.details.path] : [name]
-  const message = `Could not publish the record ${eventID}: ${facts.filter(Boolean).join(' ')}`
-  console.error(message, String(stack).match(/^ {4}at .*/gm))
-  return new Error(message)
+  const reason = facts.filter(Boolean).join(' ')
+  const line = {
+    message: 'A stream record could not be published', // the runbook searches for this text
+    eventID,
+    keys: dynamodb?.Keys, // remove this if your keys hold personal data
+    reason,
+    frames: String(stack).match(/^ {4}at .*/gm),
+  }
+  console.error(JSON.stringify(line))
+  return new Error(`The record ${eventID} has failed: ${reason}`)
 }

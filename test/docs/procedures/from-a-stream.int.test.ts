@@ -12,6 +12,7 @@ const OLD: Release = {
   reader: 'putEvents',
   writers: ['oldWriter', 'oldWriter'],
   hasOutbox: false,
+  mayWritersPublish: false,
   mayPutEvents: true,
   retryAttempts: 3,
 }
@@ -78,14 +79,14 @@ const STEPS: Record<string, Step> = {
   },
   'Convert writers, if you want to': {
     async take(shop) {
-      await shop.deployWhileLagging({ reader: 'skipping' })
+      await shop.deployWhileLagging({ reader: 'skipping', mayWritersPublish: true })
       await shop.deployWhileLagging({ writers: ['convertedWriter', 'oldWriter'] })
       await sellWithRepeatedBatch(shop)
       await shop.deployWhileLagging({ writers: ['convertedWriter', 'convertedWriter'] })
     },
     async rollBack(shop) {
-      await shop.deployWhileLagging({ writers: OLD.writers })
-      await shop.deployWhileLagging({ reader: 'recipe' })
+      expect(await shop.deployUnderTraffic({ writers: OLD.writers })).toEqual([])
+      await shop.deployWhileLagging({ reader: 'recipe', mayWritersPublish: false })
     },
   },
   'Remove the function': {
@@ -130,7 +131,7 @@ describe("the page's steps", () => {
 
   it('lose and double no event when writers give up a hand-made outbox item, one at a time', async () => {
     const [before, after] = ['writerWithOwnItem', 'writerWithoutOwnItem'] as const
-    const shop = await setUpStreamShop({ ...PREPARED, writers: [before, before] })
+    const shop = await setUpStreamShop({ ...PREPARED, mayWritersPublish: true, writers: [before, before] })
     await shop.deployWhileLagging({ writers: [after, before] })
     await shop.deployWhileLagging({ writers: [before, after] })
     await shop.deployWhileLagging({ writers: [after, after] })
@@ -145,7 +146,7 @@ describe("the page's steps", () => {
     expect(shop.count()).toEqual(EXACT)
   })
 
-  it('get past an event that is too large, after the alarm has fired and the log has named its record', async () => {
+  it('get past an event that is too large, after the alarm has fired and the log has named its item', async () => {
     const shop = await setUpStreamShop({ ...PREPARED, reader: 'recipe' })
     const { cloud } = shop
     await shop.write(0, { orderId: 'large', status: 'x'.repeat(395_000) })
@@ -156,8 +157,13 @@ describe("the page's steps", () => {
     const cloudWatch = new CloudWatch(cloud.clientConfig)
     const { MetricAlarms } = await cloudWatch.describeAlarms({ StateValue: 'ALARM' })
     cloudWatch.destroy()
-    expect(MetricAlarms).toMatchObject([{ MetricName: 'IteratorAge' }])
-    const [, skipped] = /Could not publish the record (\w+)/.exec(cloud.logLines(READER).join()) ?? []
+    expect(MetricAlarms).toMatchObject([
+      { AlarmDescription: expect.stringContaining('docs/operations.md#a-stream-function-is-stuck') },
+    ])
+    const [line = '{}'] =
+      /\{"message":"A stream record could not be published".*\}/.exec(cloud.logLines(READER).join('\n')) ?? []
+    const { eventID: skipped, keys } = JSON.parse(line)
+    expect(keys).toEqual({ pk: { S: 'large' } })
 
     await shop.deploy({ reader: 'corrected', skipped })
     await cloud.clock.skip('5m')
@@ -167,9 +173,16 @@ describe("the page's steps", () => {
 
 describe('the mistakes that the page warns of', () => {
   it('a writer that is converted first doubles its events', async () => {
-    const shop = await setUpStreamShop(PREPARED)
+    const shop = await setUpStreamShop({ ...PREPARED, mayWritersPublish: true })
     await deployWithoutTraffic(shop, { writers: ['convertedWriter', 'oldWriter'] })
     expect(shop.count()).toEqual({ lost: 0, doubled: 2 })
+  })
+
+  it("removing `grantWrite` in a writer's rollback fails its requests", async () => {
+    const writers = ['convertedWriter', 'oldWriter'] as const
+    const shop = await setUpStreamShop({ ...PREPARED, reader: 'skipping', mayWritersPublish: true, writers })
+    const errors = await shop.deployUnderTraffic({ writers: OLD.writers, mayWritersPublish: false })
+    expect(errors).toContainEqual(expect.stringContaining('not authorized'))
   })
 
   it('removing `grantPutEventsTo` together with old code that only logs its errors loses events', async () => {

@@ -24,6 +24,8 @@ export interface Release {
   readonly reader: Code | undefined
   readonly writers: readonly [Code, Code]
   readonly hasOutbox: boolean
+  /** Whether the writers have `grantWrite`. */
+  readonly mayWritersPublish: boolean
   /** Whether the reader has `grantPutEventsTo`. */
   readonly mayPutEvents: boolean
   readonly retryAttempts?: number | undefined
@@ -45,14 +47,15 @@ function synth(folder: string, release: Release): string {
   const outbox = release.hasOutbox
     ? new TransactionalOutbox(stack, 'Outbox', { source: 'shop', eventBus, compact: true, monitoring: false })
     : undefined
-  const add = (id: string, code: Code) => {
+  const add = (id: string, code: Code, mayPublish = true) => {
     const fn = addFunction(stack, id, folder, Duration.minutes(1))
     fn.addEnvironment('CODE', code).addEnvironment('TABLE', table.tableName)
     fn.addEnvironment('PUBLISHER_ID', fn.node.addr)
-    outbox?.grantWrite(fn)
+    if (mayPublish) outbox?.grantWrite(fn)
     return fn
   }
-  for (const [index, code] of release.writers.entries()) table.grantWriteData(add(`Writer${index}`, code))
+  for (const [index, code] of release.writers.entries())
+    table.grantWriteData(add(`Writer${index}`, code, release.mayWritersPublish))
   if (release.reader !== undefined) {
     const { retryAttempts, start = StartingPosition.LATEST, skipped = '' } = release
     const reader = add('Reader', release.reader)
@@ -99,6 +102,23 @@ export async function setUpStreamShop(first: Release) {
     write,
     sell,
     deploy,
+    /** Each writer gets a request after each resource has changed. Returns the errors of the requests that failed. */
+    async deployUnderTraffic(changes: Partial<Release>): Promise<string[]> {
+      const errors: string[] = []
+      async function onChange(): Promise<void> {
+        for (const writer of [0, 1]) {
+          const status = `change-${written.length}`
+          const result = await cloud.invoke(`Shop/Writer${writer}`, { orderId: 'order-0', status })
+          if (result.kind === 'success') written.push(status)
+          else errors.push(JSON.stringify(result))
+        }
+      }
+      const before = written.length
+      await deploy(changes, { onChange })
+      expect(written.length, 'writes during the deployment').toBeGreaterThan(before)
+      await cloud.clock.advance('1m')
+      return errors
+    },
     /** Writes go on during the deployment, and the reader gets them only afterwards. */
     async deployWhileLagging(changes: Partial<Release>): Promise<void> {
       const lag = { service: 'dynamodb', operation: 'GetRecords', resource: 'Shop/Table' } as const

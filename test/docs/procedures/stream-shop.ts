@@ -8,6 +8,7 @@ import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import type { DynamoDBRecord, DynamoDBStreamEvent } from 'aws-lambda'
 import { Outbox } from 'serverless-outbox'
 import { eventsOf, orderChanged } from '../../../examples/recipes/stream-function/events.js'
+import { handler as recipe } from '../../../examples/recipes/stream-function/handler.js'
 import { isPublished } from '../../../examples/recipes/stream-function/is-published.js'
 import { publishRecords } from '../../../examples/recipes/stream-function/publish-records.js'
 
@@ -39,8 +40,7 @@ const CODES = {
   writerWithoutOwnItem: (change: Change) => save({ status: change.status }, change),
   putEvents: ({ Records }: DynamoDBStreamEvent) => putEvents(Records),
   putEventsOrLog: ({ Records }: DynamoDBStreamEvent) => putEvents(Records).catch(console.error),
-  recipe: async (input: DynamoDBStreamEvent) =>
-    (await import('../../../examples/recipes/stream-function/handler.js')).handler(input),
+  recipe,
   skipping: ({ Records }: DynamoDBStreamEvent) =>
     publishRecords(Records, {
       outbox,
