@@ -295,7 +295,11 @@ describe('`consumer-stalled`', () => {
     ['FIFO', shipping, true],
     ['holding', ledger, false],
   ])('stays within that length with the causes of a compact consumer (%s)', (_, definition, fifo) => {
-    const [deployed] = deployConsumers(definition, { fifo, alarms: 'essential' })
+    const [deployed] = deployConsumers(definition, {
+      fifo,
+      alarms: 'essential',
+      backlogAlarmAfter: 7 * 86_400,
+    })
     expect(deployed?.alarms.get('consumer-stalled')?.Metrics?.[0]?.Expression?.length).toBeLessThanOrEqual(
       1024,
     )
