@@ -1,30 +1,57 @@
 import DataLoader from 'dataloader'
 import { transformSync } from 'esbuild'
-import { type ConsumerHandler, createConsumer, defineConsumer } from 'serverless-outbox'
+import { createConsumer, defineConsumer, type OutboxEvent, PermanentError } from 'serverless-outbox'
+import { recordConsumer } from 'serverless-outbox/testing'
 import { expect, it, vi } from 'vitest'
 import { eventBatch, failures } from '../consumer/set-up.js'
 import { capturedOutput } from '../support/output.js'
-import { BULK_URL, orderPaid } from './contexts/docs/batches.js'
+import { BULK_URL, orderChanged } from './contexts/docs/batches.js'
 import { sampleWith } from './stack-samples.js'
 
 capturedOutput()
 
-function runPage(fetch: unknown) {
-  const sample = sampleWith('docs/batches.md', 'new DataLoader').replace('export const', 'const')
-  const names = { DataLoader, createConsumer, defineConsumer, orderPaid, BULK_URL, fetch }
-  const code = `${transformSync(sample, { loader: 'ts' }).code}; return handler`
-  const handler: ConsumerHandler = new Function(...Object.keys(names), code)(...Object.values(names))
-  const order = (_: unknown, id: number) => orderPaid.create({ aggregateId: String(id), data: { cents: 1 } })
-  return handler(eventBatch(...Array.from({ length: 100 }, order)))
+interface Entry {
+  readonly id: string
+  readonly version?: number
+  readonly document: object
 }
 
+type Fetch = (url: string, request: { body: string }) => Promise<Response>
+
+/** @param create takes the place of the page's `createConsumer` */
+function runPage(fetch: Fetch, create: unknown = createConsumer) {
+  const sample = sampleWith('docs/batches.md', 'new DataLoader').replace('export const', 'const')
+  const library = { createConsumer: create, defineConsumer, PermanentError }
+  const names = { ...library, DataLoader, orderChanged, BULK_URL, fetch }
+  const code = `${transformSync(sample, { loader: 'ts' }).code}; return handler`
+  return new Function(...Object.keys(names), code)(...Object.values(names))
+}
+
+/** An index that replaces whole documents. It compares versions only if an entry has one. */
+function createIndex() {
+  const stored = new Map<string, Entry>()
+  function save(entry: Entry): { error?: string } {
+    if (Number(entry.version) <= Number(stored.get(entry.id)?.version)) return { error: 'version_conflict' }
+    stored.set(entry.id, entry)
+    return {}
+  }
+  return { stored, fetch: vi.fn<Fetch>(async (_url, { body }) => Response.json(JSON.parse(body).map(save))) }
+}
+
+/** The order has an `id` and a `version` of its own, which must not replace the entry's. */
+const documentOf = (status: string) => ({ id: 'A-1001', version: 'gift', customer: 'c-1', status })
+
+const changeOf = (aggregateId: string, aggregateVersion: number, status: string): OutboxEvent =>
+  orderChanged.create({ aggregateId, aggregateVersion, data: documentOf(status) })
+
+const hundredOrders = () =>
+  eventBatch(...Array.from({ length: 100 }, (_, id) => changeOf(String(id), 1, 'paid')))
+
 it("the page's DataLoader makes one call for 100 events, and fails only those that the API has refused", async () => {
-  const fetch = vi.fn(async (_url, { body }) =>
-    Response.json(
-      JSON.parse(body).map(({ id }: { id: string }) => (['7', '70'].includes(id) ? { error: 'no' } : {})),
-    ),
+  const fetch = vi.fn<Fetch>(async (_url, { body }) =>
+    Response.json(JSON.parse(body).map(({ id }: Entry) => (['7', '70'].includes(id) ? { error: 'no' } : {}))),
   )
-  expect(await runPage(fetch)).toEqual(failures(7, 70))
+  expect(await runPage(fetch)(hundredOrders())).toEqual(failures(7, 70))
   expect(fetch).toHaveBeenCalledOnce()
 })
 
@@ -32,5 +59,26 @@ it.each([
   ['fails', () => new Response(null, { status: 503 })],
   ['leaves out entries', () => Response.json([{}])],
 ])('every event comes again if the API %s', async (_, respond) => {
-  expect((await runPage(async () => respond())).batchItemFailures).toHaveLength(100)
+  expect((await runPage(async () => respond())(hundredOrders())).batchItemFailures).toHaveLength(100)
+})
+
+it('a retried older event and a duplicate both succeed, and leave the newer document', async () => {
+  const { stored, fetch } = createIndex()
+  const handler = runPage(fetch)
+  const paid = changeOf('1', 0, 'paid')
+  const refunded = changeOf('1', 1, 'refunded')
+
+  fetch.mockResolvedValueOnce(new Response(null, { status: 503 }))
+  expect(await handler(eventBatch(paid))).toEqual(failures(0))
+  for (const event of [refunded, refunded, paid]) expect(await handler(eventBatch(event))).toEqual(failures())
+  expect(fetch).toHaveBeenCalledTimes(4)
+  expect([...stored.values()]).toEqual([{ id: '1', version: 1, document: documentOf('refunded') }])
+})
+
+it('an event without `aggregateVersion` becomes a dead letter at once, and is not sent', async () => {
+  const { fetch } = createIndex()
+  const { handler, deadLetters } = runPage(fetch, recordConsumer)
+  await handler(eventBatch(orderChanged.create({ aggregateId: '1', data: documentOf('paid') })))
+  expect(JSON.stringify(deadLetters)).toContain('NoAggregateVersion')
+  expect(fetch).not.toHaveBeenCalled()
 })

@@ -23,6 +23,8 @@ export const handler = process.env.IS_SINGLE
   ? library.createConsumer(tenantsWithoutBatch, { Sold: (event, tx) => addRevenue([event], tx) }, options)
   : createConsumer(tenants, addRevenue, options)`
 
+const PRODUCT = { ...STOCK, name: 'Mug', cents: 30 }
+
 function define(app: App, variables: { HAS_BUG?: 'yes'; IS_SINGLE?: 'yes' } = {}): void {
   const { stack, outbox, table } = addGuideStack(app)
   const consumers: [ConsumerDefinition, string][] = [
@@ -81,7 +83,7 @@ async function expectExact(name: string, ids: string[], stock: number): Promise<
   ])
   expect(flows.sort()).toEqual(ids.map((id) => [id, id]).sort())
   expect(answers('StockReserved')).toHaveLength(stock)
-  expect(await weekend.items('STOCK')).toMatchObject([{ left: 0 }])
+  expect(await weekend.items('STOCK')).toMatchObject([{ ...PRODUCT, left: 0 }])
   const cents = 15 * ids.length
   expect(await weekend.items(`TENANT#${name}`)).toMatchObject([{ cents }, { cents }])
   expect(answers('ThresholdReached')).toHaveLength(cents >= 1_000 ? 2 : 0)
@@ -114,7 +116,7 @@ async function countDeadLetters(): Promise<number[]> {
   return Promise.all([tenants, reservations].map(count))
 }
 
-const fillStock = (left: number) => weekend.put({ ...STOCK, left })
+const fillStock = (left: number) => weekend.put({ ...PRODUCT, left })
 
 describe('each order gets one answer, and each revenue is exact', () => {
   it('under light traffic, and `verify` and `history` find each event', async () => {

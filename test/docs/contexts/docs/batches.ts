@@ -6,6 +6,10 @@ export { Outbox } from 'serverless-outbox'
 const ofOrder = { version: 1, aggregateType: 'Order' }
 
 export const orderPaid = defineEvent('OrderPaid', { ...ofOrder, schema: z.object({ cents: z.int() }) })
+export const orderChanged = defineEvent('OrderChanged', {
+  ...ofOrder,
+  schema: z.looseObject({ status: z.string() }),
+})
 export const orderPlaced = defineEvent('OrderPlaced', { ...ofOrder, schema: z.object({}) })
 export const stockReserved = defineEvent('StockReserved', { ...ofOrder, schema: z.object({}) })
 export const stockRefused = defineEvent('StockRefused', { ...ofOrder, schema: z.object({}) })
