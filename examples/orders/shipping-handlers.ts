@@ -16,7 +16,7 @@ export const shippingHandlers: ConsumerHandlers<typeof shipping> = {
     const counter = await tx.get<{ issued: number }>({ Key: counterKey(station) })
     const parcel = (counter?.issued ?? 0) + 1
     tx.put({ Item: { ...shipmentKey(orderId), station, parcel, becauseOf: eventId, paymentId } })
-    tx.put({ Item: { ...counterKey(station), issued: parcel } })
+    tx.put({ Item: { ...counter, ...counterKey(station), issued: parcel } })
   },
   // A cancellation can arrive before the payment.
   OrderCancelled: ({ aggregateId: orderId, eventId }, tx) => {

@@ -156,11 +156,20 @@ describe("the guide's billing, list and undo", () => {
     }
   }
 
-  it('count each event once', async () => {
+  it("count each event once, and keep their items' other attributes", async () => {
     await place('calm')
     expect(await resultOf('calm')).toEqual({ invoices: 1, listed: 'placed', reserved: 1 })
+    const readItems = async () => [
+      ...(await weekend.items('ORDERS')).filter(({ sk }) => sk === 'calm'),
+      ...(await weekend.items('RESERVATION#calm')),
+    ]
+    for (const item of await readItems()) await weekend.put({ ...item, customer: 'c-1' })
     await payAndCancel('calm')
     expect(await resultOf('calm')).toEqual(PAID_AND_CANCELLED)
+    expect(await readItems()).toMatchObject([
+      { status: 'paid', customer: 'c-1' },
+      { status: 'cancelled', customer: 'c-1' },
+    ])
   })
 
   it('are right if `OrderPlaced` fails for three hours, and later events overtake it', async () => {

@@ -149,6 +149,13 @@ describe('a fan-out that changes items', () => {
     expect(await notesIn('kept')).toEqual([])
   })
 
+  it("keeps a folder's other settings when `keepDays` changes twice", async () => {
+    const settings = { pk: 'FOLDER#shared', sk: 'SETTINGS', sharedWith: ['support'] }
+    await weekend.put(settings)
+    for (const keepDays of [1, 2]) await callWriter('setKeepDays', 'shared', keepDays)
+    expect(await weekend.items(settings.pk)).toMatchObject([{ ...settings, keepDays: 2 }])
+  })
+
   it.each([null, '', 0])('refuses %j as a setting, and deletes no note', async (keepDays) => {
     await weekend.put({ pk: 'FOLDER#unset', sk: 'NOTE#a', createdAt: 0 })
     const result = await cloud.invoke('Shop/Writers', { name: 'setKeepDays', args: ['unset', keepDays] })

@@ -40,7 +40,12 @@ export async function setKeepDays(folderId: string, keepDays: number): Promise<v
   // A null or an empty form field would count as 0 days, and delete every note.
   if (!Number.isInteger(keepDays) || keepDays < 1) throw new Error('keepDays must be a positive integer')
   await outbox.transact((tx) => {
-    tx.put({ TableName, Item: { pk: `FOLDER#${folderId}`, sk: 'SETTINGS', keepDays } })
+    tx.update({
+      TableName,
+      Key: { pk: `FOLDER#${folderId}`, sk: 'SETTINGS' },
+      UpdateExpression: 'SET keepDays = :keepDays',
+      ExpressionAttributeValues: { ':keepDays': keepDays },
+    })
     tx.publish(folderPageRequested.create({ aggregateId: folderId, data: {} }))
   })
 }

@@ -38,6 +38,14 @@ describe('shipping', () => {
     expect(ids.map((id) => items.get({ Key: { pk: `SHIPMENT#${id}` } })?.['parcel']).sort()).toEqual([8, 9])
   })
 
+  it("keeps a station's other attributes when it numbers two parcels", async () => {
+    const station = { pk: 'STATION#1', issued: 7, printer: 'north' }
+    const { deliver, items } = setUp(station)
+    await deliver(paid)
+    await deliver(orderPaid.create({ aggregateId: 'o-11', data: paid.data }))
+    expect(items.get({ Key: { pk: station.pk } })).toMatchObject({ ...station, issued: 9 })
+  })
+
   it.each(['SHIPMENT#o-1', 'CANCELLATION#o-1'])('ships nothing if the item %s already exists', async (pk) => {
     const { deliver, writes } = setUp({ pk })
     await deliver(paid)
