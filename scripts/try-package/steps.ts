@@ -1,3 +1,4 @@
+import { checkExamples, checkExamplesIgnored } from './examples.js'
 import { bundleService, installOldSdks, runFunctions, useOldClients } from './functions.js'
 import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.js'
 import { checkWithoutPeers, installPackage, installPeers } from './install.js'
@@ -19,10 +20,12 @@ type PlannedStep = readonly [name: string, step: Step, needs?: string]
 const PLAN: readonly PlannedStep[] = [
   ['pack', pack],
   ['files', checkFiles, 'pack'],
+  ['links', checkExamples, 'pack'],
   ['notices', checkNotices, 'pack'],
   ['lint', lintPackage, 'pack'],
   ['imports', checkImports, 'pack'],
   ['install', installPackage, 'pack'],
+  ['ignored', checkExamplesIgnored, 'install'],
   ['alone', checkWithoutPeers, 'install'],
   ['bundle', bundleService, 'install'],
   ['cli', runCli, 'install'],

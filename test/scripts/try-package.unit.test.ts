@@ -3,6 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
+import { findMissingExamples } from '../../scripts/try-package/examples.js'
 import { SDK_OVERRIDES } from '../../scripts/try-package/old-lock.js'
 import { PRODUCTION_INSTALL } from '../../scripts/try-package/production.js'
 import { chooseSteps } from '../../scripts/try-package/steps.js'
@@ -96,13 +97,27 @@ it.each([
 })
 
 // This uses `exec`, because npm needs a shell on Windows.
-it('npm pack includes only the expected files', async () => {
+it('npm pack includes only the expected files, and every example that a page links to', async () => {
   const { stdout } = await promisify(exec)('npm pack --dry-run --ignore-scripts --json')
   const paths = parsePackReport(stdout).files.map(({ path }) => path)
   expect(paths).toContain('README.md')
   expect(unexpectedFiles(paths)).toEqual([])
-  expect(unexpectedFiles(['dist/lib/index.js.map', 'lib/index.ts'])).toEqual([
-    'dist/lib/index.js.map',
-    'lib/index.ts',
-  ])
+  expect(await findMissingExamples('.', paths)).toEqual([])
+})
+
+it('`files` has no negated pattern, with which Yarn 1 would pack our sources', async () => {
+  const { files }: { files: string[] } = JSON.parse(await readFile('package.json', 'utf8'))
+  expect(files.filter((pattern) => pattern.startsWith('!'))).toEqual([])
+})
+
+it.each([
+  'dist/lib/index.js.map',
+  'lib/index.ts',
+  'examples/existing-service/test/checkout.test.ts',
+  'examples/nestjs/package-lock.json',
+  'examples/nestjs/.npmrc',
+  'examples/nestjs/node_modules/zod/index.d.ts',
+  'examples/nestjs/dist/src/main.d.ts',
+])('unexpectedFiles refuses %s', (path) => {
+  expect(unexpectedFiles([path])).toEqual([path])
 })
