@@ -33,7 +33,7 @@ const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
     from: 'pnpm@10.34.10',
     exec: ['exec'],
     settings: (url, commit) => ({
-      'pnpm-workspace.yaml': `onlyBuiltDependencies: ['serverless-outbox@${url}#${commit}']\n`,
+      'pnpm-workspace.yaml': `allowBuilds:\n  'serverless-outbox@${url}#${commit}': true\n`,
     }),
   },
   yarn1: { command: 'yarn', from: 'yarn@1.22.22', exec: ['--silent'] },
