@@ -19,7 +19,7 @@ export interface CodeFolders {
   readonly taskRoot: string
   /**
    * Lambda's `/opt`, with the function's layers. Absent for a function that has no layers and runs from its asset's
-   * folder, because it needs no help to find its modules.
+   * folder, because it needs help only to find the AWS SDK.
    */
   readonly optRoot?: string
 }

@@ -1,15 +1,18 @@
 import { realpathSync } from 'node:fs'
-import Module, { isBuiltin, register } from 'node:module'
+import Module, { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import type { ModuleFolders } from './runtime-message.js'
+import type { RuntimeSettings } from './runtime-message.js'
 
 /** The folders as file URLs that end in a slash. */
 interface Places {
-  readonly task: string
-  readonly opt: string
-  /** From here Node finds both `nodejs/node22/node_modules` and `nodejs/node_modules`. */
-  readonly packages: string
+  /** Absent if the function only needs help to find the AWS SDK. */
+  readonly layered?: {
+    readonly task: string
+    readonly opt: string
+    /** From here Node finds both `nodejs/node22/node_modules` and `nodejs/node_modules`. */
+    readonly packages: string
+  }
   readonly sdk: readonly string[]
 }
 
@@ -22,6 +25,17 @@ interface Attempt {
   readonly within?: string
 }
 
+interface ResolveContext {
+  readonly parentURL: string | undefined
+  readonly conditions: Iterable<string>
+}
+
+type ResolveHook = (
+  specifier: string,
+  context: ResolveContext,
+  next: (specifier: string, context: ResolveContext) => { readonly url: string },
+) => unknown
+
 /**
  * Where to look for a module, in Lambda's order: the function's own packages, its layers, and the runtime's AWS SDK. The
  * project's `node_modules` comes after the layers, although Node would find it first. If the list is empty or every
@@ -30,37 +44,49 @@ interface Attempt {
  *
  * This function is also sent to the loader's thread as text, so it must use nothing from outside itself.
  */
-function attemptsFor(specifier: string, parent: string, { task, opt, packages, sdk }: Places): Attempt[] {
+function attemptsFor(specifier: string, parent: string, { layered, sdk }: Places): Attempt[] {
+  const inSdk = specifier.startsWith('@aws-sdk/')
+    ? [{ specifier }, ...sdk.map((from) => ({ specifier, from }))]
+    : []
+  if (layered === undefined) return inSdk
+  const { task, opt, packages } = layered
   const inOpt = /^(?:file:\/\/)?\/opt\/(.*)/.exec(specifier)
   if (inOpt !== null) return [{ specifier: opt + inOpt[1] }]
   const home = [task, opt].find((folder) => parent.startsWith(folder))
-  if (home === undefined || /^([./\\#]|\w+:)/.test(specifier)) return []
-  return [
-    { specifier, within: home },
-    { specifier, from: packages, within: opt },
-    ...(specifier.startsWith('@aws-sdk/')
-      ? [{ specifier }, ...sdk.map((from) => ({ specifier, from }))]
-      : []),
-  ]
+  if (home === undefined || /^([./\\#]|\w+:)/.test(specifier)) return inSdk
+  return [{ specifier, within: home }, { specifier, from: packages, within: opt }, ...inSdk]
 }
 
-/** Lets `require` and `import` find the function's layers and the AWS SDK. */
-export function findModulesAsLambdaDoes(taskRoot: string, folders: ModuleFolders): void {
+/**
+ * Lets `require` and `import` find the function's layers and the AWS SDK.
+ * @returns whether `import` now waits for another thread
+ */
+export function findModulesAsLambdaDoes({ taskRoot, modules, sdk }: RuntimeSettings): boolean {
   const urlOf = (folder: string): string => pathToFileURL(join(folder, '/')).href
   const places: Places = {
-    task: urlOf(realpathSync(taskRoot)),
-    opt: urlOf(folders.optRoot),
-    packages: urlOf(join(folders.optRoot, 'nodejs', `node${folders.nodeVersion}`)),
-    sdk: folders.sdkFolders.map(urlOf),
+    layered: modules && {
+      task: urlOf(realpathSync(taskRoot)),
+      opt: urlOf(modules.optRoot),
+      packages: urlOf(join(modules.optRoot, 'nodejs', `node${modules.nodeVersion}`)),
+    },
+    sdk: sdk.folders.map(urlOf),
   }
   hookRequire(places)
-  hookImport(places)
+  if (modules === undefined && !sdk.hooksImport) return false
+  // `import` ignores `NODE_PATH`, so only a hook can redirect it. `registerHooks` exists from Node 22.15 on.
+  const registerHooks: unknown = Reflect.get(Module, 'registerHooks')
+  if (typeof registerHooks === 'function') {
+    registerHooks({ resolve: importHook(places) })
+    return false
+  }
+  hookImportInThread(places)
+  return true
 }
 
 function hookRequire(places: Places): void {
   const resolve = Reflect.get(Module, '_resolveFilename')
   const hooked = (request: string, parent: Module | undefined, isMain: boolean, options: unknown): string => {
-    const parentUrl = parent?.filename ? pathToFileURL(parent.filename).href : ''
+    const parentUrl = places.layered && parent?.filename ? pathToFileURL(parent.filename).href : ''
     for (const { specifier, from, within = '' } of isBuiltin(request)
       ? []
       : attemptsFor(request, parentUrl, places)) {
@@ -78,8 +104,29 @@ function hookRequire(places: Places): void {
   Reflect.set(Module, '_resolveFilename', hooked)
 }
 
-/** `import` ignores `NODE_PATH`, so only a hook can redirect it. */
-function hookImport(places: Places): void {
+function importHook(places: Places): ResolveHook {
+  return (request, context, next) => {
+    const { parentURL, conditions } = context
+    // Node also calls this hook for `require`, but then ignores a changed `parentURL`.
+    if (![...conditions].includes('import')) return next(request, context)
+    for (const { specifier, from = parentURL, within = '' } of attemptsFor(
+      request,
+      parentURL ?? '',
+      places,
+    )) {
+      try {
+        const found = next(specifier, { ...context, parentURL: from })
+        if (found.url.startsWith(within)) return found
+      } catch {
+        // Try the next place.
+      }
+    }
+    return next(request, { ...context, parentURL })
+  }
+}
+
+/** Does what `importHook` does, with the older kind of hook. Node 26 logs a deprecation warning for that kind. */
+function hookImportInThread(places: Places): void {
   const source = `
     const attemptsFor = ${attemptsFor}
     export async function resolve(request, { parentURL, ...context }, next) {
@@ -91,5 +138,5 @@ function hookImport(places: Places): void {
       }
       return next(request, { ...context, parentURL })
     }`
-  register(`data:text/javascript,${encodeURIComponent(source)}`)
+  Module.register(`data:text/javascript,${encodeURIComponent(source)}`)
 }

@@ -2,8 +2,9 @@
 export interface RuntimeSettings {
   /** Folder of the function's code, Lambda's `/var/task`. */
   readonly taskRoot: string
-  /** Absent if Node finds the function's modules by itself. */
+  /** Absent for a function that has no layers and runs from its asset's folder. */
   readonly modules?: ModuleFolders
+  readonly sdk: RuntimeSdk
   /** The `Handler` property: `index.handler`, `folder/file.namespace.handler`. */
   readonly handler: string
   readonly functionName: string
@@ -27,8 +28,14 @@ export interface ModuleFolders {
   readonly optRoot: string
   /** The major version of its runtime: `22`. */
   readonly nodeVersion: string
-  /** Folders from which to look for the AWS SDK, which Lambda's runtime includes. */
-  readonly sdkFolders: readonly string[]
+}
+
+/** The AWS SDK that Lambda's runtime includes. A function gets a package from it if Node finds none. */
+export interface RuntimeSdk {
+  /** Folders from which to look for it. */
+  readonly folders: readonly string[]
+  /** If false, only `require` looks there, unless the function has `modules`. */
+  readonly hooksImport: boolean
 }
 
 /** From the service to the worker. */
