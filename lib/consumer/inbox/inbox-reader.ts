@@ -65,9 +65,10 @@ export class InboxReader {
   /** Reads the keys that DynamoDB has skipped again, for as long as each call gets further. */
   async #readAll(keys: readonly Key[]): Promise<BatchResult['items']> {
     const { items, unprocessed } = await this.#send(keys)
+    if (unprocessed.size === 0) return items
     const skipped = keys.filter((key) => unprocessed.has(this.#getPartitionKey(key)))
-    if (skipped.length === 0) return items
-    if (skipped.length < keys.length) return new Map([...items, ...(await this.#readAll(skipped))])
+    if (skipped.length > 0 && skipped.length < keys.length)
+      return new Map([...items, ...(await this.#readAll(skipped))])
     throw Object.assign(new Error('DynamoDB did not read all requested inbox keys'), {
       name: 'UnprocessedKeys',
     })
