@@ -28,7 +28,7 @@ export function addIteratorAgeAlarm(fn: LambdaFunction, topic: ITopic): Alarm {
     alarmDescription:
       `The stream function ${fn.functionName} is over 10 minutes behind, or has been throttled for that long. ` +
       'The stream deletes each record after 24 hours, and its events are then lost. ' +
-      'Follow node_modules/serverless-outbox/docs/operations.md#a-stream-function-is-stuck',
+      'The steps are in the package serverless-outbox, at docs/operations.md#a-stream-function-is-stuck',
     threshold: 1,
     evaluationPeriods: 1,
     treatMissingData: TreatMissingData.NOT_BREACHING,
