@@ -160,9 +160,10 @@ export function ageWithoutBacklog(
  */
 export function waitWithoutTurn(limits: QueueLimits, receipt: Receipt): number {
   const { attempt, secondsSinceFirstReceive: age } = receipt
-  const wait = hasReceivesToSpare(limits, attempt)
-    ? Math.min(age / 4, MAX_TURN_WAIT_SECONDS)
-    : Math.min(age, MAX_WAIT_SECONDS)
+  const wait =
+    attempt < limits.maxReceiveCount / 2
+      ? Math.min(age / 4, MAX_TURN_WAIT_SECONDS)
+      : Math.min(age, MAX_WAIT_SECONDS)
   return Math.max(1, Math.ceil(Math.min(wait, secondsLeftToWait(limits, receipt))))
 }
 
@@ -174,7 +175,9 @@ export function waitAfterError(limits: QueueLimits, receipt: Receipt): number {
   const usual = waitWithoutTurn(limits, receipt)
   const { attempt, secondsSinceFirstReceive: age } = receipt
   const isRecorded = hasSurplusReceives(limits, { ...receipt, attempt: attempt - AFTER_ERROR.surplus })
-  const comesSoon = !isRecorded && age < AFTER_ERROR.untilAge && hasReceivesToSpare(limits, attempt)
+  // The waits double from half of the receives on. A queue that allows few must not get there much sooner.
+  const hasReceivesToSpare = attempt < limits.maxReceiveCount / 4
+  const comesSoon = !isRecorded && age < AFTER_ERROR.untilAge && hasReceivesToSpare
   return comesSoon ? Math.min(usual, AFTER_ERROR.seconds) : usual
 }
 
@@ -184,10 +187,6 @@ export function hasSurplusReceives(limits: QueueLimits, receipt: Receipt): boole
   for (let attempt = 1; attempt < receipt.attempt; attempt += 1)
     age += waitWithoutTurn(limits, { ...receipt, attempt, secondsSinceFirstReceive: age })
   return receipt.secondsSinceFirstReceive < age
-}
-
-function hasReceivesToSpare({ maxReceiveCount }: QueueLimits, attempt: number): boolean {
-  return attempt < maxReceiveCount / 2
 }
 
 /** Whether SQS may move or delete a waiting message before the consumer sees it again. */
