@@ -1,11 +1,12 @@
+import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../../limits.js'
 import type { Clock } from '../../util/clock.js'
 
 /** Fewer failures than this, beyond the successes between them, can be chance. */
 const MIN_SURPLUS = 3
 /** After this many more successes than failures, any outage counts as over. */
 const MAX_SURPLUS = 20
-/** Failures that are further apart than these milliseconds belong to different outages. A try can hang for 15 minutes. */
-const MAX_GAP = 20 * 60_000
+/** Failures that are further apart than these milliseconds belong to different outages. A try can hang until its timeout. */
+const MAX_GAP = (LAMBDA_MAX_TIMEOUT_SECONDS + 300) * 1000
 /** A message that was handed back comes again within these milliseconds, unless a backlog is before it. */
 const MAX_RETURN_GAP = 30 * 60_000
 
