@@ -99,6 +99,8 @@ export async function startServices(options: ServicesOptions = {}): Promise<Benc
       },
     )
   })
+  // Let clients close idle connections. If the server closes one just as a client reuses it, the client gets an error.
+  server.keepAliveTimeout = 0
   server.listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo

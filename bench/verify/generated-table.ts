@@ -88,6 +88,8 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
       response.destroy()
     })
   })
+  // Let clients close idle connections. If the server closes one just as a client reuses it, the client gets an error.
+  server.keepAliveTimeout = 0
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { accessKeyId, secretAccessKey } = table.cloud.clientConfig.credentials
   return {
