@@ -1,5 +1,11 @@
 // Every supported compiler must accept the right programs here, and refuse the wrong ones.
-import { createConsumer, createConsumerWithoutInbox, defineConsumer, defineEvent } from 'serverless-outbox'
+import {
+  type ConsumerDefinition,
+  createConsumer,
+  createConsumerWithoutInbox,
+  defineConsumer,
+  defineEvent,
+} from 'serverless-outbox'
 import { recordConsumer } from 'serverless-outbox/testing'
 
 /** The oldest compiler cannot read zod's types. */
@@ -20,6 +26,9 @@ export const shipping = defineConsumer('Shipping', {
 })
 export const mail = defineConsumer('Mail', { events: [paid], effects: 'outside' })
 export const audit = defineConsumer('Audit', { allEvents: true, effects: 'repeatable' })
+
+/** The app's declaration file must be able to spell out this type. */
+export const factoryOf = <Definition extends ConsumerDefinition>() => createConsumer<Definition>
 
 export function rightPrograms(isNew: boolean): void {
   createConsumer(shipping, {

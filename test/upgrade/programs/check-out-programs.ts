@@ -33,7 +33,8 @@ export function checkOutPrograms(version: string): string {
   rmSync(join(folder, 'package.json'))
   const { compilerOptions: released, exclude } = json('tsconfig.json')
   const { paths: _, ...compilerOptions } = released
-  const include = ['examples', 'exports*.ts', 'test/upgrade/programs/spread-props.ts']
+  const programs = ['spread-props', 'generic-helpers'].map((name) => `test/upgrade/programs/${name}.ts`)
+  const include = ['examples', 'exports*.ts', ...programs]
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions, include, exclude }))
 
   // Some of the release's tests read a still earlier release from the history.
