@@ -18,8 +18,8 @@ export function ttlCaution(attribute: string): string {
   return `DynamoDB then deletes every item whose \`${attribute}\` has passed, including your own`
 }
 
-// A table has only one stream, which other code may read. So a message that asks for another view type first offers a
-// separate table, and says what the change does.
+// A table has only one stream, which other code may read. So each message that asks for another view type says what
+// the change does. Synth's messages also offer a separate table. `doctor` does not, because that outbox is deployed already.
 
 export const USE_OWN_TABLE: string =
   'give the outbox a table of its own: leave out `table`. Your table can still take part in each transaction, ' +

@@ -24,14 +24,14 @@ interface WarningFixtures {
 /** Returns vitest's `test` with two automatic fixtures. Add the cloud after them, so that they see it start and stop. */
 export function extendWithWarningCheck(): TestAPI {
   // The file's fixture starts only with its first test, which is too late for a warning in `beforeAll`.
-  let stopRecording = recordWarnings()
+  let stopRecording = startRecording()
   const extended: unknown = test.extend<WarningFixtures>({
     outboxWarningsOfFile: [
       // biome-ignore lint/correctness/noEmptyPattern: vitest reads a fixture's dependencies from this pattern
       async ({}, use) => {
         // Without isolation, several files can share this `test`, and the file before has stopped the recording.
         stopRecording()
-        stopRecording = recordWarnings()
+        stopRecording = startRecording()
         await use(undefined)
         stopRecording()
         const warnings = [...fileWarnings]
@@ -64,7 +64,7 @@ export async function runAsDeployment<T>(deploy: () => Promise<T>): Promise<T> {
 }
 
 /** Returns a function that stops the recording. */
-function recordWarnings(): () => void {
+function startRecording(): () => void {
   const onWarning = (warning: unknown): void => {
     const { code, message } = warning as OutboxWarning
     if (code.startsWith('OUTBOX_')) recordWarning(`[${code}] ${message}`)

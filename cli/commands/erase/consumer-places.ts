@@ -1,4 +1,7 @@
-// Searches each consumer's dead letters, and then checks each consumer's queue.
+// Finds out which consumers still have events of the aggregate that `erase` was given. This file deletes nothing.
+//
+// It searches each consumer's dead letters first, and then checks whether each consumer's queue can still hold such an event.
+// `unlisted-sources.ts` has the rules for a consumer that takes none of the sources that the outbox's stack lists.
 
 import type { Feedback } from '../operation.js'
 import type { ConsumersToSearch } from './consumers-to-search.js'

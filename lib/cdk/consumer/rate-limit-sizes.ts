@@ -66,6 +66,9 @@ export function neededTimeout({ interval, handlerTime, consumers }: SharedRate):
 /**
  * How long to allow for an invocation that never waits for a turn. A batch lasts as long as its slowest handler. So one
  * event gets 1.25 times the usual time, and ten events get 2.4 times.
+ *
+ * The two constants are fitted. 1.25 is a margin of a quarter. 1.15 × log10(n) is half of ln(n), which is how the slowest of
+ * n handlers grows if half of a handler's time varies exponentially. `npm run bench -- rate-limit` shows the rate they reach.
  */
 function batchSeconds(handlerTime: number, batchSize: number): number {
   return handlerTime * (1.25 + 1.15 * Math.log10(batchSize)) + OVERHEAD_SECONDS * batchSize

@@ -1,3 +1,7 @@
+// Decides which CloudWatch alarms an outbox gets, from its features and the chosen set, and connects them to the SNS topic
+// and the dashboard. It defines no metric or threshold: those are in `alarms.ts` and the `*-alarms.ts` files, as plans that
+// `AlarmGroup` turns into alarms.
+
 import { Stack } from 'aws-cdk-lib'
 import type { Alarm, Dashboard } from 'aws-cdk-lib/aws-cloudwatch'
 import { Construct } from 'constructs'
