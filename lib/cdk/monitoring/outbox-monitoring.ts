@@ -1,6 +1,6 @@
 // Decides which CloudWatch alarms an outbox gets, from its features and the chosen set, and connects them to the SNS topic
-// and the dashboard. It defines no metric or threshold: those are in `alarms.ts` and the `*-alarms.ts` files, as plans that
-// `AlarmGroup` turns into alarms.
+// and the dashboard. `alarms.ts` and the `*-alarms.ts` files describe each alarm as a plan, and `AlarmGroup` creates the alarms
+// from those plans.
 
 import { Stack } from 'aws-cdk-lib'
 import type { Alarm, Dashboard } from 'aws-cdk-lib/aws-cloudwatch'
