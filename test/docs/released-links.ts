@@ -140,4 +140,5 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/batches.md#call-a-bulk-api',
     'docs/guide/02-write.md#three-rules-for-the-table',
   ],
+  '0.15.0': ['docs/operations.md#a-stream-function-is-stuck'],
 }
