@@ -9,12 +9,17 @@ import {
   TransactWriteItemsCommand,
   type TransactWriteItemsInput,
 } from '@aws-sdk/client-dynamodb'
-import type { Check, CheckContext } from '../check.js'
+import { CannotRun, type Check, type CheckContext, type Finding } from '../check.js'
 import { poll } from './context.js'
 
 const AT_ONCE = [2, 4, 16]
 /** For each of those numbers. */
 const TRANSACTIONS = 32
+const ALL_COMMITTED = `${TRANSACTIONS} of ${TRANSACTIONS} committed`
+/** Conflicts depend on timing, so `transaction-token` has several rounds to cause one. */
+const TOKEN_ROUNDS = 3
+/** The key of the first round's shared item in `transaction-token`, as JSON. No other check writes that item. */
+export const FIRST_TOKEN_KEY: string = JSON.stringify(toKey('token-1'))
 
 function toKey(name: string): Record<string, { S: string }> {
   return { pk: { S: `CONFLICT#${name}` } }
@@ -71,37 +76,50 @@ export const TRANSACTION_CONFLICTS: Check = {
   },
 }
 
+/** Sends transactions that all write the round's item, retries the cancelled ones, and counts the item's writes. */
+async function runTokenRound(
+  context: CheckContext,
+  round: number,
+): Promise<Finding & { readonly hadConflict: boolean }> {
+  const sharedId = `token-${round}`
+  const all = Array.from({ length: TRANSACTIONS }, (_, place) =>
+    buildTransaction(context, `${sharedId}-${place}`, sharedId),
+  )
+  const wasCancelled = await Promise.all(all.map((transaction) => conflicts(context, transaction)))
+  const cancelled = all.filter((_, place) => wasCancelled[place])
+  let detail = `${cancelled.length} conflicted in round ${round}.`
+  try {
+    for (const transaction of cancelled)
+      await poll(
+        context,
+        { within: 5, every: 1 },
+        () => conflicts(context, transaction),
+        (again) => !again,
+      )
+  } catch (error) {
+    detail += ` A retry failed: ${String(error)}`
+  }
+  // DynamoDB could also take a retry for a duplicate, and report success without writing.
+  const input = { TableName: context.output('FifoInbox'), Key: toKey(sharedId), ConsistentRead: true }
+  const { Item } = await context.client(DynamoDBClient).send(new GetItemCommand(input))
+  const actual = `${Item?.['writes']?.N ?? 0} of ${TRANSACTIONS} committed`
+  return { actual, detail, hadConflict: cancelled.length > 0 }
+}
+
 export const TRANSACTION_TOKEN: Check = {
   id: 'transaction-token',
   kind: 'requirement',
   assumption:
     'If a conflict cancels a transaction, a retry with the same ClientRequestToken commits it once.',
   dependents: ['lib/outbox/commit.ts'],
-  expected: `${TRANSACTIONS} of ${TRANSACTIONS} committed`,
+  expected: ALL_COMMITTED,
   run: async (context) => {
-    const all = Array.from({ length: TRANSACTIONS }, (_, place) =>
-      buildTransaction(context, `token-${place}`, 'token'),
-    )
-    const wasCancelled = await Promise.all(all.map((transaction) => conflicts(context, transaction)))
-    const cancelled = all.filter((_, place) => wasCancelled[place])
-    let detail =
-      cancelled.length === 0
-        ? 'None conflicted, so no token was used again.'
-        : `${cancelled.length} conflicted.`
-    try {
-      for (const transaction of cancelled)
-        await poll(
-          context,
-          { within: 5, every: 1 },
-          () => conflicts(context, transaction),
-          (again) => !again,
-        )
-    } catch (error) {
-      detail += ` A retry failed: ${String(error)}`
+    for (let round = 1; round <= TOKEN_ROUNDS; round += 1) {
+      const { hadConflict, ...finding } = await runTokenRound(context, round)
+      if (hadConflict || finding.actual !== ALL_COMMITTED) return finding
     }
-    // DynamoDB could also take a retry for a duplicate, and report success without writing.
-    const input = { TableName: context.output('FifoInbox'), Key: toKey('token'), ConsistentRead: true }
-    const { Item } = await context.client(DynamoDBClient).send(new GetItemCommand(input))
-    return { actual: `${Item?.['writes']?.N ?? 0} of ${TRANSACTIONS} committed`, detail }
+    throw new CannotRun(
+      `No transaction conflicted in ${TOKEN_ROUNDS} rounds, so no retry was tested. Run the command again.`,
+    )
   },
 }

@@ -4,6 +4,7 @@ import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import { systemClock } from '../../../lib/util/clock.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'
 import type { ClientSettings } from '../../accept/check.js'
+import { FIRST_TOKEN_KEY } from '../../accept/checks/conflicts.js'
 import { MAX_ATTEMPTS } from '../../accept/checks/context.js'
 import { CliError, errorLine } from '../errors.js'
 import { assertEndpointVariable, withCallNames } from '../shared/aws/clients.js'
@@ -86,8 +87,16 @@ export async function awsTarget(
 
 /** Starts an empty local cloud that enforces IAM. The user's AWS settings and proxies are ignored. */
 export async function localTarget(): Promise<Target> {
-  const { LocalCloud, loadIamSimulator } = await import('../../../local/cloud/index.js')
+  const { LocalCloud, jsonResponse, loadIamSimulator } = await import('../../../local/cloud/index.js')
   const cloud = await LocalCloud.start({ stacks: [], authoriser: await loadIamSimulator() })
+  // Nothing conflicts in the local cloud by default, but `transaction-token` needs a cancelled transaction to retry.
+  // A `conflict` fault cannot be limited to one item, so it could hit another check instead.
+  const stopIntercepting = cloud.intercept(async ({ operation, input }, next) => {
+    if (operation !== 'TransactWriteItems' || !JSON.stringify(input).includes(FIRST_TOKEN_KEY)) return next()
+    stopIntercepting()
+    const CancellationReasons = [{ Code: 'None' }, { Code: 'TransactionConflict' }]
+    return jsonResponse({ __type: 'TransactionCanceledException', CancellationReasons }, 400)
+  })
   const { endpoint, region, credentials } = cloud.clientConfig
   const overrides = { defaultsMode: 'standard', useFipsEndpoint: false, useDualstackEndpoint: false }
   const inherited = Object.entries(process.env).filter(([name]) => !/^(AWS|AMAZON)_|_proxy$/i.test(name))

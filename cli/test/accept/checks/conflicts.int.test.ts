@@ -1,5 +1,5 @@
-import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { expect, it, onTestFinished } from 'vitest'
+import { CreateTableCommand, DynamoDBClient, type TransactWriteItem } from '@aws-sdk/client-dynamodb'
+import { describe, expect, it, onTestFinished } from 'vitest'
 import {
   type GatewayResponse,
   type Interceptor,
@@ -7,9 +7,10 @@ import {
   LocalCloud,
 } from '../../../../local/cloud/index.js'
 import { useRealTime } from '../../../../test/support/time/test-time.js'
-import { runCheck } from '../../../accept/check.js'
-import { TRANSACTION_TOKEN } from '../../../accept/checks/conflicts.js'
+import { type CheckContext, runCheck } from '../../../accept/check.js'
+import { TRANSACTION_CONFLICTS, TRANSACTION_TOKEN } from '../../../accept/checks/conflicts.js'
 import { CheckRun } from '../../../accept/checks/context.js'
+import { localTarget, type Target } from '../../../commands/accept/target.js'
 
 useRealTime() // an acceptance run polls without a pause
 
@@ -22,21 +23,13 @@ const CONFLICT = refuse({
   CancellationReasons: [{ Code: 'None' }, { Code: 'TransactionConflict' }],
 })
 
-it.each<[string, string, Interceptor]>([
-  ['pass', 'runs the transaction', (_, next) => next()],
-  ['fail', 'repeats the cancellation', async () => CONFLICT],
-  ['fail', 'only reports success', async () => jsonResponse({})],
-  ['fail', 'refuses the token', async () => refuse({ __type: 'IdempotentParameterMismatchException' })],
-])('transaction-token reports "%s" if DynamoDB %s on a retry', async (verdict, _, answerRetry) => {
-  const cloud = await LocalCloud.start()
-  const run = new CheckRun({
-    settings: cloud.clientConfig,
-    signal: new AbortController().signal,
-    localClock: cloud.clock,
-  })
+async function setUpContext(
+  target: Pick<Target, 'settings' | 'localClock' | 'close'>,
+): Promise<CheckContext> {
+  const run = new CheckRun({ ...target, signal: new AbortController().signal })
   onTestFinished(async () => {
     run.close()
-    await cloud.stop()
+    await target.close()
   })
   const context = run.context({ FifoInbox: 'Inbox' })
   await context.client(DynamoDBClient).send(
@@ -47,17 +40,78 @@ it.each<[string, string, Interceptor]>([
       AttributeDefinitions: [{ AttributeName: 'pk', AttributeType: 'S' }],
     }),
   )
-  let cancelledToken: unknown
-  cloud.intercept(async (call, next, ...rest) => {
+  return context
+}
+
+interface Disturbance {
+  /** The round of the disturbed transaction, starting at 1. */
+  readonly round: number
+  readonly answerFirst: Interceptor
+  readonly answerRetry?: Interceptor
+}
+
+/** Disturbs at most one transaction. `items` collects the shared item of each round. */
+async function setUp(disturbance?: Disturbance): Promise<{ context: CheckContext; items: Set<unknown> }> {
+  const cloud = await LocalCloud.start({ stacks: [] })
+  const context = await setUpContext({
+    settings: cloud.clientConfig,
+    localClock: cloud.clock,
+    close: () => cloud.stop(),
+  })
+  const items = new Set<unknown>()
+  let disturbedToken: unknown
+  cloud.intercept(async (call, next, signal) => {
     if (call.operation !== 'TransactWriteItems') return next()
+    const [, shared] = call.input['TransactItems'] as TransactWriteItem[]
+    items.add(shared?.Update?.Key?.['pk']?.S)
+    if (items.size !== disturbance?.round) return next()
     const token = call.input['ClientRequestToken']
-    if (cancelledToken !== undefined)
-      return token === cancelledToken ? answerRetry(call, next, ...rest) : next()
-    cancelledToken = token
-    return CONFLICT
+    if (token === disturbedToken) return disturbance.answerRetry?.(call, next, signal) ?? next()
+    if (disturbedToken !== undefined) return next()
+    disturbedToken = token
+    return disturbance.answerFirst(call, next, signal)
   })
+  return { context, items }
+}
+
+describe.each([1, 3])('after a conflict in round %i', (round) => {
+  it.each<[string, string, Interceptor]>([
+    ['pass', 'runs the transaction', (_, next) => next()],
+    ['fail', 'repeats the cancellation', async () => CONFLICT],
+    ['fail', 'only reports success', async () => jsonResponse({})],
+    ['fail', 'refuses the token', async () => refuse({ __type: 'IdempotentParameterMismatchException' })],
+  ])('transaction-token reports "%s" if DynamoDB %s on a retry', async (verdict, _, answerRetry) => {
+    const { context, items } = await setUp({ round, answerFirst: async () => CONFLICT, answerRetry })
+    expect(await runCheck(TRANSACTION_TOKEN, context)).toMatchObject({
+      verdict,
+      detail: expect.stringContaining(`1 conflicted in round ${round}.`),
+    })
+    expect(items.size).toBe(round)
+  })
+})
+
+it('transaction-token reports "not run" after three rounds without a conflict, each with its own item', async () => {
+  const { context, items } = await setUp()
   expect(await runCheck(TRANSACTION_TOKEN, context)).toMatchObject({
-    verdict,
-    detail: expect.stringMatching(/^1 conflicted/),
+    verdict: 'not run',
+    actual: expect.stringContaining('No transaction conflicted in 3 rounds'),
   })
+  expect(items.size).toBe(3)
+})
+
+it('transaction-token reports "fail" if a write is lost in a round without a conflict', async () => {
+  const { context } = await setUp({ round: 1, answerFirst: async () => jsonResponse({}) })
+  expect(await runCheck(TRANSACTION_TOKEN, context)).toMatchObject({
+    verdict: 'fail',
+    actual: '31 of 32 committed',
+  })
+})
+
+it('with --local, transaction-token gets one conflict, and transaction-conflicts gets none', async () => {
+  const context = await setUpContext(await localTarget())
+  const checks = [TRANSACTION_CONFLICTS, TRANSACTION_TOKEN]
+  expect(await Promise.all(checks.map((check) => runCheck(check, context)))).toMatchObject([
+    { verdict: 'same' },
+    { verdict: 'pass', detail: '1 conflicted in round 1.' },
+  ])
 })
