@@ -1,8 +1,15 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { sanitise } from '../lib/errors.js'
+import { OutOfTime, sanitise } from '../lib/errors.js'
 
 const FORBIDDEN = /[\p{Cc}\p{Cs}\ufffe\uffff\u2028\u2029]/u
+
+describe('OutOfTime', () => {
+  it('keeps its cause', () => {
+    const cause = new Error('The table failed')
+    expect(new OutOfTime('No turn', { cause }).cause).toBe(cause)
+  })
+})
 
 describe('sanitise', () => {
   it('leaves a short, plain text unchanged', () => {

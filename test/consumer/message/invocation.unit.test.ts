@@ -134,6 +134,32 @@ describe('a handler', () => {
     expect(onError.mock.calls).toMatchObject([[{ name: 'OutOfTime' }, { aggregateVersion: 2 }]])
   })
 
+  it('is reported without stack frames if it runs out of time, because source maps make those slow', async () => {
+    const errors: unknown[] = []
+    const handle = ({ aggregateVersion }: ConsumedEvent) => {
+      if (aggregateVersion === 1) throw new Error('Its own error')
+      return never()
+    }
+    const { prepareStackTrace } = Error
+    const formatted: string[] = []
+    // Node applies source maps in this step.
+    Error.prepareStackTrace = (error, frames) => {
+      formatted.push(error.message)
+      return [error, ...frames].join('\n    at ')
+    }
+    try {
+      await invoke(10_000, payments(3), handle, { onError: (error) => void errors.push(error) })
+      expect(errors.map((error) => (error as Error).stack)).toEqual([
+        expect.stringMatching(/^Error: Its own error\n {4}at /),
+        'OutOfTime: The function was about to time out',
+        'OutOfTime: Too little time was left to start the handler',
+      ])
+      expect(formatted).toEqual(['Its own error'])
+    } finally {
+      Error.prepareStackTrace = prepareStackTrace
+    }
+  })
+
   it('is signalled but may still finish if there is no queue', async () => {
     let delivery: Delivery | undefined
     const handle = (event: ConsumedEvent) => {
