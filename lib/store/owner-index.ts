@@ -61,12 +61,21 @@ export class OwnerIndex {
     this.#table = table
   }
 
-  /** @throws the SDK's error */
+  /**
+   * Returns the next rows of a partition. A page is only empty if no rows are left. DynamoDB may return an empty page
+   * with a cursor, and this method then follows that cursor.
+   * https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Query.Pagination.html
+   *
+   * @throws the SDK's error
+   */
   async page({ shard, from, before, after, limit }: PageRequest): Promise<IndexPage> {
-    const { Items = [], LastEvaluatedKey } = await this.#client.send(
-      new QueryCommand({ ...this.#query(shard, from, before), Limit: limit, ExclusiveStartKey: after }),
+    const query = { ...this.#query(shard, from, before), Limit: limit }
+    const pages = paginate('LastEvaluatedKey', (cursor: IndexCursor | undefined = after) =>
+      this.#client.send(new QueryCommand({ ...query, ExclusiveStartKey: cursor })),
     )
-    return { entries: Items.map((item) => this.#entry(item)), next: LastEvaluatedKey }
+    for await (const { Items = [], LastEvaluatedKey } of pages)
+      if (Items.length > 0) return { entries: Items.map((item) => this.#entry(item)), next: LastEvaluatedKey }
+    return { entries: [] }
   }
 
   /**

@@ -1,10 +1,10 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
+import { DynamoDBDocumentClient, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it } from 'vitest'
 import { OwnerIndex } from '../../lib/store/owner-index.js'
 
-// On AWS, a Scan can return a short or empty page. The local engines never do, so these tests use a mock.
+// On AWS, a Scan or a Query can return a short or empty page. The local engines never do, so these tests use a mock.
 // https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/Scan.html#Scan.Pagination
 const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'eu-west-1' }))
 const dynamodb = mockClient(client)
@@ -34,6 +34,30 @@ function mockPages(...contents: readonly (readonly string[])[]): void {
 }
 
 const ids = (entries: Awaited<ReturnType<OwnerIndex['all']>>): unknown => entries?.map(({ key }) => key.sort)
+
+describe('OwnerIndex.page', () => {
+  const request = { shard: 'R#eu-west-1#11', limit: 1 }
+
+  it('continues after empty pages, and stops at the first page with rows', async () => {
+    dynamodb
+      .on(QueryCommand)
+      .resolvesOnce({ Items: [], LastEvaluatedKey: { sk: '2' } })
+      .resolvesOnce({ Items: [], LastEvaluatedKey: { sk: '3' } })
+      .resolvesOnce({ Items: [row('a')], LastEvaluatedKey: { sk: 'a' } })
+    const { entries, next } = await index.page({ ...request, after: { sk: '1' } })
+    expect([ids(entries), next]).toEqual([['a'], { sk: 'a' }])
+    const starts = dynamodb.commandCalls(QueryCommand).map(({ args }) => args[0].input.ExclusiveStartKey)
+    expect(starts).toEqual([{ sk: '1' }, { sk: '2' }, { sk: '3' }])
+  })
+
+  it('returns no rows only at the end of the partition', async () => {
+    dynamodb
+      .on(QueryCommand)
+      .resolvesOnce({ Items: [], LastEvaluatedKey: { sk: '1' } })
+      .resolvesOnce({ Items: [] })
+    expect(await index.page(request)).toEqual({ entries: [] })
+  })
+})
 
 describe('OwnerIndex.all', () => {
   it('collects rows from several pages, including empty ones', async () => {
