@@ -3,6 +3,7 @@ import { injectLambdaContext } from '@aws-lambda-powertools/logger/middleware'
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import middy from '@middy/core'
 import type { Context, SQSBatchResponse, SQSEvent } from 'aws-lambda'
+import { closeConnections } from '../lib/aws/close-connections.js'
 import { QUICK_CALLS } from '../lib/aws/function-clients.js'
 import { Redrive } from '../lib/dead-letter/redrive.js'
 import { parseRedriveEnvironment } from '../lib/environment.js'
@@ -34,3 +35,4 @@ export const handler: Handler = middy((event: SQSEvent, context: Context) => red
   // Never log the Lambda event, even if an environment variable turns that on, because notices contain event data.
   .use(injectLambdaContext(logger, { logEvent: false }))
   .use(flushTelemetry(telemetry))
+  .use(closeConnections([dynamodb]))

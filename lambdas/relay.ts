@@ -41,7 +41,7 @@ const telemetry = new PowertoolsSink({
 const callTimeout = 5_000
 const clock = systemClock
 const random = Math.random
-const destination = createDestination({ eventBusArn, name, callTimeout, clock, telemetry })
+const { destination } = createDestination({ eventBusArn, name, callTimeout, clock, telemetry })
 const dynamodb = new DynamoDBClient({ ...QUICK_CALLS, cacheMiddleware: true })
 
 const relay = new Relay({

@@ -7,6 +7,7 @@ import middy from '@middy/core'
 import type { Context } from 'aws-lambda'
 import type { Archive } from '../lib/archive/archived-event.js'
 import { clientRegion, storeDocumentClient } from '../lib/aws/clients.js'
+import { type Closable, closeConnections } from '../lib/aws/close-connections.js'
 import { QUICK_CALLS, timeLimits } from '../lib/aws/function-clients.js'
 import { DeadLetterQueue } from '../lib/dead-letter/send-notices.js'
 import { Sender } from '../lib/delivery/sender.js'
@@ -35,9 +36,12 @@ const telemetry = new PowertoolsSink({
 const callTimeout = 5_000
 const clock = systemClock
 const random = Math.random
-const destination = createDestination({ eventBusArn, name, callTimeout, clock, telemetry })
+const { destination, client: bus } = createDestination({ eventBusArn, name, callTimeout, clock, telemetry })
 const dynamodb = new DynamoDBClient(QUICK_CALLS)
 const documents = storeDocumentClient(dynamodb)
+const sqs = new SQSClient(QUICK_CALLS)
+const lambda = new LambdaClient(QUICK_CALLS)
+const clients: Closable[] = [bus, dynamodb, sqs, lambda]
 
 const sweeper = new Sweeper({
   store: new OutboxStore(documents, environment),
@@ -46,14 +50,8 @@ const sweeper = new Sweeper({
   destination,
   quietGauges: environment.quietGauges,
   countsHeartbeats: isCustomBusArn(eventBusArn),
-  deadLetterQueue: new DeadLetterQueue({
-    client: new SQSClient(QUICK_CALLS),
-    queueUrl: environment.deadLetterQueueUrl,
-  }),
-  mapping: new LambdaRelayMapping({
-    client: new LambdaClient(QUICK_CALLS),
-    mappingId: environment.relayMappingId,
-  }),
+  deadLetterQueue: new DeadLetterQueue({ client: sqs, queueUrl: environment.deadLetterQueueUrl }),
+  mapping: new LambdaRelayMapping({ client: lambda, mappingId: environment.relayMappingId }),
   telemetry,
   clock,
   random,
@@ -78,6 +76,7 @@ async function archiveOf({
   const { S3Archive, s3Client } = await import('../lib/archive/s3-archive.js')
   // Makes one attempt, which fits in the archiver's time limit for a write. The next sweep retries.
   const client = s3Client({ maxAttempts: 1, requestHandler: timeLimits(4_000) })
+  clients.push(client)
   return new S3Archive({ client, bucketName, bucketOwner, outboxName: name })
 }
 
@@ -90,3 +89,5 @@ export const handler: Handler = middy((_event: unknown, context: Context) => {
 })
   .use(injectLambdaContext(logger, { logEvent: false }))
   .use(flushTelemetry(telemetry))
+  // The next sweep would take a dead connection for an outage, and send nothing.
+  .use(closeConnections(clients))

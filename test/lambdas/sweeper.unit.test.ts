@@ -1,11 +1,13 @@
-import { BatchExecuteStatementCommand, BatchGetItemCommand } from '@aws-sdk/client-dynamodb'
+import { BatchExecuteStatementCommand, BatchGetItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import { GetEventSourceMappingCommand, LambdaClient } from '@aws-sdk/client-lambda'
+import { S3Client } from '@aws-sdk/client-s3'
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
-import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
+import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ENVIRONMENT } from '../../lib/environment.js'
+import { METRIC, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
 import { found, outboxItem } from '../support/delivery/rows.js'
 import { SWEEPER_VARIABLES } from '../support/delivery/variables.js'
 import { lambdaContext, setUpFunction } from './set-up.js'
@@ -49,6 +51,11 @@ async function sweep(items: readonly Record<string, unknown>[]): Promise<void> {
   await handler({}, context)
 }
 
+function stubArchive(): void {
+  vi.stubEnv(ENVIRONMENT.archiveBucket, 'shop-archive')
+  vi.stubEnv(ENVIRONMENT.archiveBucketOwner, '111122223333')
+}
+
 describe('the sweeper function', () => {
   it('delivers what is due, marks it, and writes its metrics in the embedded format', async () => {
     eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
@@ -72,6 +79,49 @@ describe('the sweeper function', () => {
       { ...common, EventsPending: 1, DeadLetters: 0, NoticesWaiting: 0 },
       { ...common, EventsPublished: 1 },
     ])
+  })
+
+  it('finds due events, and reports how long they and the archive are late, behind an empty first page', async () => {
+    stubArchive()
+    eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
+    dynamodb.on(BatchExecuteStatementCommand).resolves({ Responses: [{}] })
+    const obDue = `${new Date(Date.now() - 600_000).toISOString()}#0badcafe`
+    const items = ['S', 'A'].map((owner) => item(owner, { obShard: `${owner}#eu-west-1#13`, obDue }))
+    dynamodb.on(BatchGetItemCommand).resolves(found('shop-table', items))
+    // The Scan finds no end, so the sweeper queries each partition.
+    dynamodb.on(ScanCommand).resolves({ Items: [], LastEvaluatedKey: { sk: 'more' } })
+    dynamodb.on(QueryCommand).callsFake(({ ExclusiveStartKey, ExpressionAttributeValues }) => {
+      if (ExclusiveStartKey === undefined) return { Items: [], Count: 0, LastEvaluatedKey: { sk: 'more' } }
+      const Items = items.filter(({ obShard }) => obShard === ExpressionAttributeValues[':shard'])
+      return { Items, Count: Items.length }
+    })
+    const { handler } = await import('../../lambdas/sweeper.js')
+    await handler({}, lambdaContext('sweeper', 55_000))
+    expect(Object.assign({}, ...lines())).toMatchObject({
+      [METRIC.oldestPendingAge]: 600,
+      [METRIC.archiveDelay]: 600,
+      [METRIC.published]: 1,
+    })
+  })
+
+  it('closes the connections of all its clients after the last call of a sweep', async () => {
+    stubArchive()
+    const closed = [EventBridgeClient, DynamoDBClient, SQSClient, LambdaClient, S3Client].map((client) =>
+      vi.spyOn(client.prototype, 'destroy'),
+    )
+    onTestFinished(() => {
+      for (const spy of closed) spy.mockRestore()
+    })
+    const closings = (): number[] => closed.map(({ mock }) => mock.calls.length)
+    let atLastCall: number[] = []
+    eventBridge.on(PutEventsCommand).resolves({ Entries: [{ EventId: '1' }] })
+    dynamodb.on(BatchExecuteStatementCommand).callsFake(() => {
+      atLastCall = closings()
+      return { Responses: [{}] }
+    })
+    await sweep([item('e1')])
+    expect(atLastCall).toEqual([0, 0, 0, 0, 0])
+    expect(closings()).toEqual([1, 1, 1, 1, 1])
   })
 
   it('claims and sends one event at a time if OUTBOX_MAX_PUBLISH_RATE is 1', async () => {
