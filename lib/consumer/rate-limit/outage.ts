@@ -10,6 +10,14 @@ const MAX_GAP = (LAMBDA_MAX_TIMEOUT_SECONDS + 300) * 1000
 /** A message that was handed back comes again within these milliseconds, unless a backlog is before it. */
 const MAX_RETURN_GAP = 30 * 60_000
 
+/** Pauses that no successful call has followed yet. */
+export interface Pauses {
+  /** Since the first of them. */
+  readonly seconds: number
+  /** What the provider asked for in the last of them. */
+  readonly askedSeconds: number
+}
+
 /**
  * Remembers for how long this process has seen trouble. With a rate limit, no event's own age can show that, because the
  * event may only have waited behind a backlog. The methods that note trouble return its seconds so far.
@@ -18,7 +26,7 @@ export class Outage {
   readonly #clock: Pick<Clock, 'now'>
   #failures = { since: 0, last: 0, surplus: 0 }
   #errors = { since: 0, last: 0 }
-  #pauses = { since: 0, last: 0, messageId: '', isOver: true }
+  #pauses = { since: 0, last: 0, messageId: '', askedSeconds: 0, isOver: true }
   #hasSucceeded = false
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -28,6 +36,11 @@ export class Outage {
   /** Whether a call has succeeded in this process. Otherwise any trouble may have begun before the process did. */
   get hasSucceeded(): boolean {
     return this.#hasSucceeded
+  }
+
+  get pauses(): Pauses | undefined {
+    const { since, askedSeconds, isOver } = this.#pauses
+    return isOver ? undefined : { seconds: (this.#clock.now() - since) / 1000, askedSeconds }
   }
 
   noteSuccess(): void {
@@ -55,12 +68,11 @@ export class Outage {
   }
 
   /** Pauses last until a call succeeds, or while the same message causes all of them. */
-  notePause(messageId: string): number {
+  notePause(messageId: string, askedSeconds: number): void {
     const now = this.#clock.now()
     const before = this.#pauses
     const isRepeated = messageId === before.messageId && now - before.last <= MAX_RETURN_GAP
     const since = before.isOver && !isRepeated ? now : before.since
-    this.#pauses = { since, last: now, messageId, isOver: false }
-    return (now - since) / 1000
+    this.#pauses = { since, last: now, messageId, askedSeconds, isOver: false }
   }
 }

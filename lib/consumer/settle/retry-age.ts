@@ -18,8 +18,8 @@ import {
 import type { Outage } from '../rate-limit/outage.js'
 import type { Attempt, ReturnReason } from './attempt.js'
 
-/** A gap reports its own age. For an event that has had no time or no turn, nothing has gone wrong. */
-const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime', 'noTurn'])
+/** A gap reports its own age. For an event that has had no time, nothing has gone wrong. */
+const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime'])
 
 /** Pauses are healthy until they have been renewed for this long. */
 const LASTING_PAUSE_SECONDS = 60 * 60
@@ -58,12 +58,13 @@ export function decideRetryAge(
     case 'slowVerification':
       return Math.max(ageWithoutBacklog(schedule, current, error, took / 1000), outage.noteFailure(took))
     case 'paused':
-      return ageOfPause(
-        current,
-        error,
-        outage.notePause(attempt.received.record.messageId),
-        outage.hasSucceeded,
+      outage.notePause(
+        attempt.received.record.messageId,
+        (error instanceof NoTurn && error.askedSeconds) || 0,
       )
+      return ageOfPause(current, outage)
+    case 'noTurn':
+      return ageOfPause(current, outage)
     case 'limitFailed':
       return ageOfError(schedule, current, outage.noteError(), outage.noteFailure(took))
     case 'inProgress':
@@ -74,17 +75,18 @@ export function decideRetryAge(
 }
 
 /**
- * @param seen the seconds for which this process has seen pauses being renewed
- * @param sawBeginning whether this process has had a successful call before them
+ * For a message that has caused a pause, or has had no turn. Chance decides which message makes the first call after a
+ * pause. In busy traffic that is often a new message, while the old ones get no turn. So both are judged alike.
  */
-function ageOfPause(current: Try, error: unknown, seen: number, sawBeginning: boolean): number | undefined {
-  const asked = (error instanceof NoTurn && error.askedSeconds) || 0
+function ageOfPause(current: Try, { pauses, hasSucceeded }: Outage): number | undefined {
+  if (pauses === undefined) return undefined
+  const { seconds, askedSeconds } = pauses
   // A process may not live from one long pause to the next. So the message's own age counts if it keeps coming back. A new
   // process also believes a provider that says that its refusal will last.
   const isLasting =
-    (asked > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES) ||
-    (asked >= LASTING_PAUSE_SECONDS && !sawBeginning)
-  return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seen, current.secondsSinceSent))
+    (askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES) ||
+    (askedSeconds >= LASTING_PAUSE_SECONDS && !hasSucceeded)
+  return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seconds, current.secondsSinceSent))
 }
 
 /**

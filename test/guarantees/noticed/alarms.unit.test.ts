@@ -2,6 +2,9 @@
 //
 // Each row runs with each of its kinds of consumer. Other events trickle in beside it, because they can hide an alarm.
 // `npm run test:long` tries every combination of conditions. Otherwise each kind gets one of them, in rotation.
+//
+// A row that stops all events also runs on a busy consumer, whose new events get stuck too. Which message then makes the
+// first call after a pause is chance, so those cells have several seeds.
 
 import { beforeEach, describe, expect, it, vi } from 'vitest'
 import { decideRetryAge } from '../../../lib/consumer/settle/retry-age.js'
@@ -24,19 +27,35 @@ function conditionsOf(row: Row, { rate = [1, 1] }: Kind): Conditions[] {
   return trickles.flatMap((trickle) => [false, true].map((isCold) => ({ trickle, isCold })))
 }
 
+const BUSY: readonly Conditions[] = [
+  { isBusy: true, isCold: false, seed: 1 },
+  { isBusy: true, isCold: false, seed: 2, trickle: ['are skipped', 4 * 60] },
+  { isBusy: true, isCold: false, seed: 3, trickle: ['are skipped', 4 * 60] },
+  { isBusy: true, isCold: false, seed: 4, trickle: ['are duplicates', 4 * 60] },
+  { isBusy: true, isCold: true, seed: 5, trickle: ['are skipped', 4 * 60] },
+]
+
+function titleOf({ trickle, isCold, isBusy, seed }: Conditions): string {
+  const others = trickle ? `others ${trickle[0]} every ${trickle[1]} seconds` : 'no trickle'
+  return `${isCold ? 'cold' : 'warm'}, ${others}${isBusy ? `, busy, seed ${seed}` : ''}`
+}
+
 let cellsSoFar = 0
 
 function cellsOf(row: Row) {
   return Object.entries<Kind>(row.kinds ?? KINDS).flatMap(([name, kind]) => {
-    const all = conditionsOf(row, kind).filter((conditions) => !row.isException?.(kind, conditions))
-    // This step shares no factor with the number of combinations, so all of them get their turn.
-    cellsSoFar += 5
-    const some = all.filter((_, index) => row.hasBacklog || index === cellsSoFar % all.length)
-    return (isLong ? all : some).map((conditions) => {
-      const { trickle, isCold } = conditions
-      const others = trickle ? `others ${trickle[0]} every ${trickle[1]} seconds` : 'no other events'
-      return [`${name}, ${isCold ? 'cold' : 'warm'}, ${others}`, kind, conditions] as const
-    })
+    const holds = (conditions: Conditions) => !row.isException?.(kind, conditions)
+    const quiet = conditionsOf(row, kind).filter(holds)
+    const busy = row.stopsAll ? BUSY.filter(holds) : []
+    cellsSoFar += 1
+    // The step of 5 shares no factor with the number of combinations, so all of them get their turn.
+    const some = [
+      ...quiet.filter((_, index) => row.hasBacklog || index === (5 * cellsSoFar) % quiet.length),
+      ...busy.filter((_, index) => index === cellsSoFar % busy.length),
+    ]
+    return (isLong ? [...quiet, ...busy] : some).map(
+      (conditions) => [`${name}, ${titleOf(conditions)}`, kind, conditions] as const,
+    )
   })
 }
 

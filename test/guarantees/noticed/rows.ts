@@ -31,6 +31,8 @@ export interface Row extends Scenario {
   readonly minutes: number
   /** A row with a backlog takes seconds, so it only runs beside the trickle that makes it hardest to judge. */
   readonly hasBacklog?: boolean
+  /** Whether its trouble affects every event. It then also runs while new events keep arriving. */
+  readonly stopsAll?: boolean
   /** Whether only `npm run test:long` runs it. */
   readonly isLong?: boolean
   /** Whether the row does not hold in this case. docs/guarantees.md names the cases that stay silent. */
@@ -84,11 +86,18 @@ const sometimes =
 const failing = { raises: 'consumer-failing', minutes: 35 } as const
 // If these stop all events, `consumer-stalled` can be the only alarm.
 const pausing = { raises: 'an alarm', minutes: 90, kinds: LIMITED } as const
+// Among new events, only a warm process sees both the trouble and an old message.
+const pausingAll = {
+  ...pausing,
+  stopsAll: true,
+  isException: (_: Kind, { isCold, isBusy }: Conditions) => isCold && isBusy === true,
+}
 
 /** Each reason to give a message back needs a row, in which it occurs. Under `notSettled`, none of our code gives it back. */
 export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...StuckRow[]]> = {
   failed: [
     { ...failing, title: 'the handler throws', call: onlyStuck(() => fail()) },
+    { ...failing, title: 'every call fails', stopsAll: true, call: () => fail() },
     { ...failing, title: 'the handler hangs', call: onlyStuck(never) },
     {
       ...failing,
@@ -118,7 +127,7 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
     {
       ...failing,
       title: 'every call of a mailing fails',
-      ...{ kinds: MAILING, hasBacklog: true, begin: backlog(1_500), call: () => fail() },
+      ...{ kinds: MAILING, hasBacklog: true, stopsAll: true, begin: backlog(1_500), call: () => fail() },
       // The retries wait behind the backlog, which keeps processes warm on AWS.
       isException: (_, { isCold }) => isCold,
     },
@@ -165,7 +174,7 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
   ],
   noTurn: [
     {
-      ...pausing,
+      ...pausingAll,
       title: "another consumer's event keeps pausing the limit",
       kinds: { 'two consumers': { ...withTurns, rate: [2, 1], consumers: 2 } },
       async begin({ send, sleep }) {
@@ -177,15 +186,28 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
     },
   ],
   paused: [
-    { ...pausing, title: 'every call gets a pause of a day', call: () => pause(DAY) },
+    { ...pausingAll, title: 'every call gets a pause of a day', call: () => pause(DAY) },
     {
-      ...pausing,
+      ...pausingAll,
       title: 'every call gets a pause of 20 minutes',
       call: () => pause(20 * MINUTE),
     },
-    { ...pausing, title: 'one event gets pauses of a day', call: onlyStuck(() => pause(DAY)) },
     {
-      ...pausing,
+      ...pausingAll,
+      title: 'every call gets a pause of 20 minutes, and no process lives for an hour',
+      // The waiting messages all come at a pause's end. Most of the processes that they start are then idle until they end.
+      kinds: { '50 a second': { ...withTurns, rate: [50, 1], handlerTime: 2 } },
+      call: () => pause(20 * MINUTE),
+    },
+    {
+      ...pausingAll,
+      title: 'every call gets a pause of ten minutes',
+      call: () => pause(10 * MINUTE),
+      isException: (_, { isCold }) => isCold,
+    },
+    { ...pausingAll, title: 'one event gets pauses of a day', call: onlyStuck(() => pause(DAY)) },
+    {
+      ...pausingAll,
       title: 'every call gets a pause of a minute',
       call: () => pause(MINUTE),
       isException: (_, { isCold }) => isCold,
@@ -197,7 +219,7 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
       isException: (_, { isCold, trickle }) => isCold || trickle?.[0] === 'succeed',
     },
     {
-      ...pausing,
+      ...pausingAll,
       title: 'a mailing with skipped events has used up its quota',
       ...{ kinds: MAILING, hasBacklog: true, call: () => pause(DAY) },
       begin: backlog(1_200, (index) => ({ isSkipped: index % 4 === 1 })),
@@ -205,7 +227,7 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
   ],
   limitFailed: [
     {
-      ...pausing,
+      ...pausingAll,
       title: "the limit's table fails",
       request: denies(LIMIT_TABLE),
       minutes: 60,
@@ -269,16 +291,23 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
       ...{ raises: 'consumer-crashing', minutes: 35 },
       lambda: (ids) => ids.includes('stuck') && 'fails to start',
     },
-    { title: 'the mapping is off', raises: 'consumer-stalled', minutes: 60, isMappingOff: true },
+    {
+      title: 'the mapping is off',
+      raises: 'consumer-stalled',
+      minutes: 60,
+      stopsAll: true,
+      isMappingOff: true,
+    },
     {
       title: 'Lambda throttles all invocations',
       raises: 'consumer-stalled',
       minutes: 60,
+      stopsAll: true,
       lambda: () => 'throttles',
     },
     {
       title: 'Lambda throttles 97% of the invocations',
-      ...{ raises: 'consumer-stalled', minutes: 120 },
+      ...{ raises: 'consumer-stalled', minutes: 120, stopsAll: true },
       lambda: (ids, { count }) => (count('invocation') % 33 > 0 || ids.includes('stuck')) && 'throttles',
       isException: ({ rate }) => rate !== undefined,
     },
@@ -299,6 +328,13 @@ export const HEALTHY: readonly Row[] = [
     title: 'the provider is down for five minutes',
     ...{ minutes: 60, begin: backlog(20) },
     call: (_, { time }) => time() < 5 * MINUTE && fail(),
+  },
+  {
+    title: 'the provider asks for pauses of a day, but recovers after 40 minutes',
+    ...{ minutes: 120, kinds: LIMITED, stopsAll: true },
+    // The skipped event is deleted at once. Otherwise the consumer would count as stalled before the provider recovers.
+    begin: backlog(2, (index) => ({ isSkipped: index === 0 })),
+    call: (_, { time }) => time() < 40 * MINUTE && pause(DAY),
   },
   {
     title: 'events poll for five minutes',

@@ -7,11 +7,13 @@ import { SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { vi } from 'vitest'
 import { z } from 'zod'
+import { MAX_PAUSE_SECONDS } from '../../../lib/consumer/message/retry-schedule.js'
 import {
   type ConsumerDefinition,
   createConsumer,
   defineConsumer,
   defineEvent,
+  RetryLaterError,
   type Turn,
   withTurns,
 } from '../../../lib/index.js'
@@ -40,6 +42,10 @@ export interface Conditions {
   readonly trickle?: readonly [outcome: 'succeed' | 'are skipped' | 'are duplicates', seconds: number]
   /** Whether each invocation gets a new process. Otherwise a process ends after ten idle minutes. */
   readonly isCold: boolean
+  /** Whether new events keep arriving once the scenario has begun: one every few seconds, and one as each pause ends. */
+  readonly isBusy?: boolean
+  /** Is added to the run's seed. @default 0 */
+  readonly seed?: number
 }
 
 interface Sent {
@@ -102,6 +108,8 @@ type Simulated = ReturnType<typeof deploy>[number] & {
 /** The trickle begins this long before the scenario, so that each period of an alarm has had healthy traffic. */
 const LEAD = 55 * 60
 const IDLE_PROCESS = 10 * 60
+/** The most time between two new events of a busy consumer. */
+const BUSY_GAP = 10
 const AGES: readonly string[] = [CONSUMER_METRIC.retryAge, CONSUMER_METRIC.gapAge]
 /** The alarms on dead letters have their own tests. */
 const ALARMS = ['consumer-failing', 'consumer-crashing', 'consumer-stalled']
@@ -156,7 +164,7 @@ export async function simulateAlarms(
       idle: [],
     }),
   )
-  const random = seededRandom(Number(process.env['TEST_SEED']))
+  const random = seededRandom(Number(process.env['TEST_SEED']) + (conditions.seed ?? 0))
   const counts = new Map<string, number>()
   const bodies = new Map<string, string>()
   const world: World = {
@@ -187,7 +195,13 @@ export async function simulateAlarms(
     if (data === '') return
     await turn?.()
     await sleep(0.1)
-    await now().call?.(data, world)
+    try {
+      await now().call?.(data, world)
+    } catch (error) {
+      if (conditions.isBusy && error instanceof RetryLaterError && error.pausesRateLimit)
+        void sendBefore(Math.min(error.seconds, MAX_PAUSE_SECONDS))
+      throw error
+    }
   }
   async function workOnAll(events: readonly { readonly data: string }[], _tx: unknown): Promise<void> {
     for (const event of events) await work(event)
@@ -252,6 +266,17 @@ export async function simulateAlarms(
     }
   }
 
+  /** Sends a new event just before these seconds have passed. At a pause's end, it is then first in line for a turn. */
+  async function sendBefore(seconds: number): Promise<void> {
+    await sleep(seconds - random())
+    world.send(`other-new-${world.count('new event')}`)
+  }
+
+  async function keepSending(): Promise<never> {
+    await sleep(LEAD)
+    for (;;) await sendBefore(BUSY_GAP)
+  }
+
   vi.stubEnv('POWERTOOLS_LOG_LEVEL', 'SILENT')
   const restore = connectModels((request) => now().request?.(request, world))
   try {
@@ -265,6 +290,7 @@ export async function simulateAlarms(
       ...consumers.map(reportQueueMetrics),
       conditions.trickle && trickle(conditions.trickle),
       sleep(LEAD).then(() => begin(world)),
+      conditions.isBusy && keepSending(),
     ])
     await Promise.race([loops, vi.advanceTimersByTimeAsync((LEAD + minutes * 60) * 1000)])
   } finally {
