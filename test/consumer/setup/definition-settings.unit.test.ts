@@ -176,6 +176,17 @@ describe('the handlers of a definition', () => {
     expect(counter.OrderPaid()).toBe(2)
   })
 
+  it('accepts an instance whose fields hold other functions, such as an injected client', async () => {
+    const sent: string[] = []
+    class Mailer {
+      readonly send = (id: string) => sent.push(id)
+      readonly OrderPaid = ({ aggregateId }: { aggregateId: string }) => this.send(aggregateId)
+    }
+    expect(await createConsumer(cache, new Mailer())(eventBatch(payment('a')))).toEqual(failures())
+    await recordConsumer(cache, new Mailer()).deliver(payment('b'))
+    expect(sent).toEqual(['a', 'b'])
+  })
+
   const constructed = defineEvent('constructor', { version: 1, aggregateType: 'Order', schema: z.object({}) })
   const inherited = defineConsumer('Odd', { events: [constructed], effects: 'repeatable' })
   const handlers = { OrderPaid: nothing }
