@@ -1,6 +1,4 @@
-import { isValidatedEvent } from '../event/validated-event.js'
 import { warnOnce } from '../util/warn-once.js'
-import { wasCommitted } from './committed-events.js'
 import type { Transaction } from './transaction.js'
 
 /**
@@ -16,15 +14,4 @@ export function warnOfLostEvents({ actions, events }: Transaction): void {
       'callback, or take its events before you call `transact`. If the callback read new data and rightly decided ' +
       'on no event, ignore this, or run Node with `--disable-warning=OUTBOX_ATTEMPT_WITHOUT_EVENTS`',
   )
-}
-
-/** Warns if a handler's result is an event that nothing publishes, or an array with one. Some frameworks would publish it. */
-export function warnOfReturnedEvents(result: unknown, transaction: Transaction | undefined): void {
-  for (const event of Array.isArray(result) ? result : [result])
-    if (isValidatedEvent(event) && !transaction?.events.includes(event) && !wasCommitted(event))
-      warnOnce(
-        'OUTBOX_UNPUBLISHED_EVENT',
-        `A handler returned a \`${event.eventType}\` event without publishing it, so the event is dropped. Call ` +
-          "`tx.publish(event)`, which needs `effects: 'transaction'` and the option `outbox`. See docs/consumers.md#publish-from-a-handler",
-      )
 }

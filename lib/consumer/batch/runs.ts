@@ -5,7 +5,6 @@
 import type { OutboxError } from '../../errors.js'
 import { ambientCause, type Cause } from '../../event/context.js'
 import { watchLateWrites } from '../../outbox/late-write.js'
-import { warnOfReturnedEvents } from '../../outbox/lost-events.js'
 import { wasOvertaken } from '../../outbox/run-work.js'
 import type { Transaction } from '../../outbox/transaction.js'
 import { observeUserCode } from '../../telemetry/channels.js'
@@ -14,6 +13,7 @@ import { chunk, groupBy, mapConcurrently } from '../../util/collections.js'
 import type { ConsumerReport } from '../consumer-report.js'
 import type { Handled, TransactionalInbox } from '../inbox/transactional-inbox.js'
 import type { Delivery } from '../message/delivery.js'
+import { warnOfIgnoredResult } from '../message/ignored-result.js'
 import { type Invocation, within } from '../message/invocation.js'
 import type { Metadata } from '../message/message.js'
 import { aggregateOf } from '../message/order.js'
@@ -161,7 +161,8 @@ export class Runs {
     watchLateWrites(tx, { event: members.length === 1 ? metadata : undefined, onLate })
     const events = members.map(({ build }) => build())
     const run = { signal, isLastTry: members.every(({ isLastTry }) => isLastTry) }
-    warnOfReturnedEvents(await observeUserCode('handler', run, () => this.#parts.handler(events, tx)), tx)
+    const result = await observeUserCode('handler', run, () => this.#parts.handler(events, tx))
+    warnOfIgnoredResult(result, metadata.eventType, tx)
     if (members.some((member) => this.#outcomes.has(member)))
       throw new Error('Another run has finished an event of this run')
   }
