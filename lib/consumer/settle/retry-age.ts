@@ -18,7 +18,7 @@ import {
 import type { Outage } from '../rate-limit/outage.js'
 import type { Attempt, ReturnReason } from './attempt.js'
 
-/** A gap reports its own age. For an event that has had no time, nothing has gone wrong. */
+/** An early event reports the age of its gap instead. If the invocation had no time left for an event, nothing has gone wrong. */
 const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime'])
 
 /** Pauses are healthy until they have been renewed for this long. */
@@ -62,9 +62,9 @@ export function decideRetryAge(
         attempt.received.record.messageId,
         (error instanceof NoTurn && error.askedSeconds) || 0,
       )
-      return ageOfPause(current, outage)
+      return ageOfPause(current, reason, outage)
     case 'noTurn':
-      return ageOfPause(current, outage)
+      return ageOfPause(current, reason, outage)
     case 'limitFailed':
       return ageOfError(schedule, current, outage.noteError(), outage.noteFailure(took))
     case 'inProgress':
@@ -75,17 +75,19 @@ export function decideRetryAge(
 }
 
 /**
- * For a message that has caused a pause, or has had no turn. Chance decides which message makes the first call after a
- * pause. In busy traffic that is often a new message, while the old ones get no turn. So both are judged alike.
+ * Returns the message's age, but at most the time for which the pauses have lasted. In busy traffic, a new message often
+ * makes the first call after each pause, while the old messages get no turn. So this applies to both kinds of message.
  */
-function ageOfPause(current: Try, { pauses, hasSucceeded }: Outage): number | undefined {
-  if (pauses === undefined) return undefined
-  const { seconds, askedSeconds } = pauses
-  // A process may not live from one long pause to the next. So the message's own age counts if it keeps coming back. A new
-  // process also believes a provider that says that its refusal will last.
-  const isLasting =
-    (askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES) ||
-    (askedSeconds >= LASTING_PAUSE_SECONDS && !hasSucceeded)
+function ageOfPause(current: Try, reason: 'paused' | 'noTurn', outage: Outage): number | undefined {
+  if (outage.pauses === undefined) return undefined
+  const { seconds, askedSeconds } = outage.pauses
+  // Lambda can end a process between two long pauses, so a process without a successful call may have missed earlier ones.
+  // And a success says nothing about a message whose own call is refused. In both cases, other evidence counts too.
+  const isNewProcess = !outage.hasSucceeded
+  const keepsComingBack = askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES
+  const isLasting = isNewProcess
+    ? keepsComingBack || askedSeconds >= LASTING_PAUSE_SECONDS
+    : keepsComingBack && reason === 'paused'
   return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seconds, current.secondsSinceSent))
 }
 

@@ -404,6 +404,19 @@ export const HEALTHY: readonly Row[] = [
       Math.abs(world.time() - 100 * MINUTE) < MINUTE ? pause(15 * MINUTE) : tokens(6)(id, world),
   },
   {
+    title: 'short pauses slow a backlog down, and a new event gets a single pause of 20 minutes',
+    ...{ minutes: 240, kinds: { withTurns: KINDS.withTurns }, hasBacklog: true },
+    async begin(world) {
+      backlog(280)(world)
+      await world.sleep(63 * MINUTE - 1)
+      world.send('late')
+    },
+    call: (id, world) =>
+      id === 'late' && world.count('late call') === 1 ? pause(20 * MINUTE) : tokens(4)(id, world),
+    // A new process cannot know that the old messages' receives come from short pauses.
+    isException: (_, { isCold }) => isCold,
+  },
+  {
     title: 'one call of a mailing gets a pause of an hour, which ends after 15 minutes',
     ...{ minutes: 120, kinds: MAILING, hasBacklog: true, begin: backlog(900) },
     call: (_, { time, count }) => time() > 65 * MINUTE && count('late call') === 1 && pause(HOUR),
