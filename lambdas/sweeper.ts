@@ -89,5 +89,5 @@ export const handler: Handler = middy((_event: unknown, context: Context) => {
 })
   .use(injectLambdaContext(logger, { logEvent: false }))
   .use(flushTelemetry(telemetry))
-  // The next sweep would take a dead connection for an outage, and send nothing.
+  // Otherwise the next sweep could mistake a dead connection for an outage, and send nothing.
   .use(closeConnections(clients))
