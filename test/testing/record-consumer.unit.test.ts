@@ -49,6 +49,14 @@ describe('recordConsumer', () => {
     expect(events).toMatchObject([{ eventType: 'OrderCancelled', metadata: { causationId: paid.eventId } }])
   })
 
+  it('accepts `undefined` for its `source` and for the values of a write', async () => {
+    const write = { Item: { pk: 'o-1', sk: 'x' }, ExpressionAttributeValues: undefined }
+    const events = [on(orderPaid, (_, tx) => tx.put(write))] satisfies typeof shipping.events
+    const { deliver, writes } = recordConsumer({ ...shipping, events }, { source: undefined })
+    await deliver(payment('o-1'))
+    expect(writes).toMatchObject([put('x')])
+  })
+
   it('refuses another outbox, which could write to a real table', () => {
     const inbox = { ...shipping.inbox, outbox: recordOutbox().outbox }
     expect(() => recordConsumer({ ...shipping, inbox })).toThrow('Expected `inbox.outbox`')

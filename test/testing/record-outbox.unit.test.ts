@@ -36,6 +36,42 @@ describe('recordOutbox', () => {
     ])
   })
 
+  it('accepts `undefined` for the optional members of a write, as the SDK does', async () => {
+    const { outbox, writes } = recordOutbox({ items: [{ pk: 'read', sk: 'x' }] })
+    const absent = {
+      ConditionExpression: undefined,
+      ExpressionAttributeNames: undefined,
+      ExpressionAttributeValues: undefined,
+      ReturnValuesOnConditionCheckFailure: undefined,
+    }
+    const keyOf = (pk: string) => ({ pk, sk: 'x' })
+    await outbox.transact(async (tx) => {
+      await tx.get({ Key: keyOf('read') })
+      tx.put({ ...absent, Item: keyOf('a') })
+      tx.update({ ...absent, Key: keyOf('b'), UpdateExpression: 'REMOVE note' })
+      tx.check({ ...absent, Key: keyOf('c'), ConditionExpression: 'attribute_exists(pk)' })
+      tx.delete({ ...absent, Key: keyOf('read') })
+    })
+    expect(writes).toMatchObject([
+      { Put: { TableName: 'recorded', Item: keyOf('a') } },
+      { Update: { Key: keyOf('b') } },
+      { ConditionCheck: { Key: keyOf('c') } },
+      { Delete: { Key: keyOf('read') } },
+    ])
+  })
+
+  it('uses the default of an option that is `undefined`', async () => {
+    const { outbox, events } = recordOutbox({
+      source: undefined,
+      tableName: undefined,
+      keys: undefined,
+      items: undefined,
+      marshallOptions: undefined,
+    })
+    await outbox.transact((tx) => tx.publish(thing('1')))
+    expect(events[0]?.source).toBe('recorded')
+  })
+
   it('records nothing if the work throws or the outbox refuses the transaction', async () => {
     const { outbox, events, writes } = recordOutbox()
     const publishing = (work: () => void) =>
