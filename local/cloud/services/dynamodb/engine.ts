@@ -5,6 +5,7 @@ import { LocalCloudError } from '../../core/errors.js'
 import type { Shutdown } from '../../core/shutdown.js'
 import { DynamoDbConnection, type DynamoDbEngine } from './dynamodb-engine.js'
 import { dynoxideBinary, killDynoxide, missingEngine, spawnDynoxide } from './dynoxide.js'
+import { withExpressionChecks } from './expression-checks.js'
 
 /**
  * Connects to the DynamoDB at `endpoint` if one is given. Otherwise starts dynoxide from its npm package.
@@ -77,7 +78,7 @@ export async function startDynoxide(binary: string, accessKeyId: string): Promis
 function running(child: ChildProcess, port: number, accessKeyId: string): DynamoDbEngine {
   const connection = new DynamoDbConnection(`http://127.0.0.1:${port}`, accessKeyId)
   return {
-    forward: (headers, body) => connection.forward(headers, body),
+    forward: withExpressionChecks((headers, body) => connection.forward(headers, body)),
     shared: false,
     stop: async () => {
       connection.close()
