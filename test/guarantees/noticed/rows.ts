@@ -407,12 +407,16 @@ export const HEALTHY: readonly Row[] = [
     title: 'short pauses slow a backlog down, and a new event gets a single pause of 20 minutes',
     ...{ minutes: 240, kinds: { withTurns: KINDS.withTurns }, hasBacklog: true },
     async begin(world) {
-      backlog(280)(world)
-      await world.sleep(63 * MINUTE - 1)
-      world.send('late')
+      backlog(300)(world)
+      for (let index = 0; index < 80; index += 1) {
+        await world.sleep(MINUTE - 0.1)
+        world.send(`new-${index}`)
+      }
     },
-    call: (id, world) =>
-      id === 'late' && world.count('late call') === 1 ? pause(20 * MINUTE) : tokens(4)(id, world),
+    call(id, world) {
+      const isLate = id.startsWith('new') && Number(id.slice('new-'.length)) > 62
+      return isLate && world.count('late call') === 1 ? pause(20 * MINUTE) : tokens(4)(id, world)
+    },
     // A new process cannot know that the old messages' receives come from short pauses.
     isException: (_, { isCold }) => isCold,
   },
