@@ -1,11 +1,11 @@
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../../limits.js'
 import type { Clock } from '../../util/clock.js'
 
-/** Fewer failures than this, beyond the successes between them, can be chance. */
+/** A few failed tries can be chance. They count only once they exceed the successful calls between them by this many. */
 const MIN_SURPLUS = 3
-/** After this many more successes than failures, any outage counts as over. */
+/** A long outage has many failed tries. The surplus stops here, so that this many successful calls can always end it. */
 const MAX_SURPLUS = 20
-/** Failures that are further apart than these milliseconds belong to different outages. A try can hang until its timeout. */
+/** A try can hang until its timeout. Failed tries that are further apart than these milliseconds belong to different outages. */
 const MAX_GAP = (LAMBDA_MAX_TIMEOUT_SECONDS + 300) * 1000
 /** A message that was handed back comes again within these milliseconds, unless a backlog is before it. */
 const MAX_RETURN_GAP = 30 * 60_000
@@ -19,13 +19,21 @@ export interface Pauses {
 }
 
 /**
- * Remembers for how long this process has seen trouble. With a rate limit, no event's own age can show that, because the
- * event may only have waited behind a backlog. The methods that note trouble return its seconds so far.
+ * With a rate limit, an old event may only have waited behind a healthy backlog, so its age does not show trouble. This
+ * class remembers for how long the process has seen each of three kinds of trouble. retry-age.ts turns that into an age.
+ *
+ * | trouble        | begins when                            | ends when                                                    |
+ * | -------------- | -------------------------------------- | ------------------------------------------------------------ |
+ * | failed tries   | a try fails                            | successful calls have made up for the failed tries, or no    |
+ * |                |                                        | try has failed for `MAX_GAP`                                 |
+ * | blocked starts | an error keeps an event from starting  | no start has been blocked for `MAX_RETURN_GAP`               |
+ * | pauses         | the provider refuses a call, and asks  | a call succeeds; but if the same message causes the next     |
+ * |                | for a pause                            | pause within `MAX_RETURN_GAP`, the earlier pauses count too  |
  */
 export class Outage {
   readonly #clock: Pick<Clock, 'now'>
-  #failures = { since: 0, last: 0, surplus: 0 }
-  #errors = { since: 0, last: 0 }
+  #failedTries = { since: 0, last: 0, surplus: 0 }
+  #blockedStarts = { since: 0, last: 0 }
   #pauses = { since: 0, last: 0, messageId: '', askedSeconds: 0, isOver: true }
   #hasSucceeded = false
 
@@ -43,31 +51,38 @@ export class Outage {
     return isOver ? undefined : { seconds: (this.#clock.now() - since) / 1000, askedSeconds }
   }
 
-  noteSuccess(): void {
+  noteSuccessfulCall(): void {
     this.#hasSucceeded = true
-    this.#failures.surplus = Math.max(0, this.#failures.surplus - 1)
+    this.#failedTries.surplus = Math.max(0, this.#failedTries.surplus - 1)
     this.#pauses.isOver = true
   }
 
-  /** Failures last while they outnumber the successes. @param took the milliseconds of this try */
-  noteFailure(took: number): number {
+  /**
+   * Returns the seconds for which most tries have been failing.
+   *
+   * @param took the milliseconds of this try
+   */
+  noteFailedTry(took: number): number {
     const now = this.#clock.now()
-    const before = now - this.#failures.last > MAX_GAP ? 0 : this.#failures.surplus
-    const since = before === 0 ? now - took : this.#failures.since
+    const before = now - this.#failedTries.last > MAX_GAP ? 0 : this.#failedTries.surplus
+    const since = before === 0 ? now - took : this.#failedTries.since
     const surplus = Math.min(MAX_SURPLUS, before + 1)
-    this.#failures = { since, last: now, surplus }
+    this.#failedTries = { since, last: now, surplus }
     return surplus < MIN_SURPLUS ? 0 : (now - since) / 1000
   }
 
-  /** Errors that keep events from starting last while they keep coming, because other events may not be affected. */
-  noteError(): number {
+  /**
+   * Returns the seconds for which starts have been blocked. An error can block only some events, such as those whose retry
+   * state cannot be read. So a successful call does not end that time.
+   */
+  noteBlockedStart(): number {
     const now = this.#clock.now()
-    const since = now - this.#errors.last > MAX_RETURN_GAP ? now : this.#errors.since
-    this.#errors = { since, last: now }
+    const since = now - this.#blockedStarts.last > MAX_RETURN_GAP ? now : this.#blockedStarts.since
+    this.#blockedStarts = { since, last: now }
     return (now - since) / 1000
   }
 
-  /** Pauses last until a call succeeds, or while the same message causes all of them. */
+  /** @param askedSeconds the length of the pause that the provider has asked for */
   notePause(messageId: string, askedSeconds: number): void {
     const now = this.#clock.now()
     const before = this.#pauses

@@ -21,12 +21,12 @@ import type { Attempt, ReturnReason } from './attempt.js'
 /** An early event reports the age of its gap instead. If the invocation had no time left for an event, nothing has gone wrong. */
 const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime'])
 
-/** Pauses are healthy until they have been renewed for this long. */
+/** A healthy provider asks for pauses too. They count as trouble only once they have been renewed for this long. */
 const LASTING_PAUSE_SECONDS = 60 * 60
-/** Within this many receives, a long pause is more likely new than renewed, however old the backlog is. */
+/** Each pause adds a receive to the waiting messages. If an old message has no more than this, a long pause is probably new. */
 const NEW_PAUSE_RECEIVES = 3
-/** Errors between successes must keep coming for this many times the alarm's threshold. Fewer can be two short faults. */
-const LASTING_ERROR_FACTOR = 4
+/** Two short faults can look like one long one. So blocked starts must go on for this many times the alarm's threshold. */
+const LASTING_BLOCK_FACTOR = 4
 
 /** A message that goes back to its queue. */
 export interface Return {
@@ -47,7 +47,8 @@ export function decideRetryAge(
 ): number | undefined {
   const { attempt, reason, error } = returned
   if (EXCUSED.has(reason)) return undefined
-  // Only these two have stored their count. After any other, the stored state would make each try look like the first.
+  // Only a failed or refused try is stored in the retry state. For any other reason, that state would make each try look
+  // like the first, so the receives are counted instead.
   const current = reason === 'failed' || reason === 'refused' ? attempt.current : describeTry(attempt.current)
   if (outage === undefined) return current.secondsSinceFirstTry
   const took = attempt.invocation.elapsed()
@@ -56,7 +57,7 @@ export function decideRetryAge(
     case 'refused':
     case 'uncounted':
     case 'slowVerification':
-      return Math.max(ageWithoutBacklog(schedule, current, error, took / 1000), outage.noteFailure(took))
+      return Math.max(ageWithoutBacklog(schedule, current, error, took / 1000), outage.noteFailedTry(took))
     case 'paused':
       outage.notePause(
         attempt.received.record.messageId,
@@ -66,11 +67,11 @@ export function decideRetryAge(
     case 'noTurn':
       return ageOfPause(current, reason, outage)
     case 'limitFailed':
-      return ageOfError(schedule, current, outage.noteError(), outage.noteFailure(took))
+      return ageOfBlockedStart(schedule, current, outage.noteBlockedStart(), outage.noteFailedTry(took))
     case 'inProgress':
-      return ageOfError(schedule, current, outage.noteError())
+      return ageOfBlockedStart(schedule, current, outage.noteBlockedStart())
     default:
-      return Math.max(current.secondsSinceFirstTry, outage.noteFailure(took))
+      return Math.max(current.secondsSinceFirstTry, outage.noteFailedTry(took))
   }
 }
 
@@ -92,23 +93,24 @@ function ageOfPause(current: Try, reason: 'paused' | 'noTurn', outage: Outage): 
 }
 
 /**
- * For an event that an error has kept from starting.
+ * An error has kept the event from starting. That can be a short fault that has met an old backlog, so the message's age
+ * counts only if the process or the message's receive count shows that the error has lasted.
  *
- * @param seen the seconds for which this process has seen such errors
- * @param mostlyFailing the seconds for which most of its tries have been failing
+ * @param blocked the seconds for which this process has seen blocked starts
+ * @param mostlyFailing the seconds for which most of this process's tries have been failing
  */
-function ageOfError(
+function ageOfBlockedStart(
   schedule: RetrySchedule,
   current: Try,
-  seen: number,
+  blocked: number,
   mostlyFailing = 0,
 ): number | undefined {
   const threshold = failingAfterSeconds(schedule.giveUpSeconds)
-  const isLasting = seen > LASTING_ERROR_FACTOR * threshold || hasSurplusReceives(schedule, current)
+  const isLasting = blocked > LASTING_BLOCK_FACTOR * threshold || hasSurplusReceives(schedule, current)
   return ifOver(threshold, Math.max(mostlyFailing, isLasting ? current.secondsSinceFirstReceive : 0))
 }
 
-/** The stalled alarm takes any age for a sign of life. So an event that has only waited reports none until it counts. */
+/** `consumer-stalled` takes any reported age for a sign of life. So a waiting event reports none until it is over the limit. */
 function ifOver(limit: number, seconds: number): number | undefined {
   return seconds > limit ? seconds : undefined
 }

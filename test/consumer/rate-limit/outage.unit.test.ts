@@ -8,7 +8,7 @@ function afterThreeFailures({ took, apart }: { took: number; apart: number }) {
   const outage = new Outage({ now: () => now })
   const seconds = [1, 2, 3].map(() => {
     now += apart * 1000
-    return outage.noteFailure(took * 1000)
+    return outage.noteFailedTry(took * 1000)
   })
   return seconds.at(-1)
 }
