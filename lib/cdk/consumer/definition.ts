@@ -138,9 +138,27 @@ function assertArguments(
 
 const PROPS = [
   ...ORIGIN_PROPS,
-  ...['handler', 'consumerName', 'inbox', 'retry', 'hold', 'fifo', 'filter', 'queue', 'rule', 'replays'],
-  ...['startFrom', 'retention', 'visibilityTimeout', 'batchSize', 'maxBatchingWindow', 'maxConcurrency'],
-  ...['backlogAlarmAfter', 'encryptionKey', 'sources', 'compact', 'rateLimit'],
+  'handler',
+  'consumerName',
+  'inbox',
+  'retry',
+  'hold',
+  'fifo',
+  'filter',
+  'queue',
+  'rule',
+  'replays',
+  'startFrom',
+  'retention',
+  'visibilityTimeout',
+  'batchSize',
+  'maxBatchingWindow',
+  'maxConcurrency',
+  'backlogAlarmAfter',
+  'encryptionKey',
+  'sources',
+  'compact',
+  'rateLimit',
 ]
 
 const NESTED_PROPS: Readonly<Record<string, readonly string[]>> = {

@@ -5,10 +5,21 @@ import { isPlainObject } from '../../util/json.js'
  * Other props either handle `null` themselves, or refuse it by name.
  */
 const NULLABLE: ReadonlySet<string> = new Set([
-  ...['filter', 'queue', 'rule', 'backlogAlarmAfter', 'encryptionKey', 'maxBatchingWindow', 'maxConcurrency'],
-  ...['inbox.table', 'inbox.ttl'],
-  ...['retry.giveUpAfter', 'retry.backoffBase', 'retry.backoffCap', 'retry.keepDeadLettersFor'],
-  ...['hold.deadline', 'hold.retryAfter'],
+  'filter',
+  'queue',
+  'rule',
+  'backlogAlarmAfter',
+  'encryptionKey',
+  'maxBatchingWindow',
+  'maxConcurrency',
+  'inbox.table',
+  'inbox.ttl',
+  'retry.giveUpAfter',
+  'retry.backoffBase',
+  'retry.backoffCap',
+  'retry.keepDeadLettersFor',
+  'hold.deadline',
+  'hold.retryAfter',
 ])
 
 const NESTED: readonly string[] = ['inbox', 'retry', 'hold']

@@ -64,11 +64,12 @@ export function neededTimeout({ interval, handlerTime, consumers }: SharedRate):
 }
 
 /**
- * How long to allow for an invocation that never waits for a turn. A batch lasts as long as its slowest handler. So one
- * event gets 1.25 times the usual time, and ten events get 2.4 times.
+ * Estimates the seconds of an invocation that never waits for a turn. Its handlers run in parallel, so it lasts as long as
+ * the slowest one. The more events a batch has, the slower its slowest handler is likely to be.
  *
- * The two constants are fitted. 1.25 is a margin of a quarter. 1.15 × log10(n) is half of ln(n), which is how the slowest of
- * n handlers grows if half of a handler's time varies exponentially. `npm run bench -- rate-limit` shows the rate they reach.
+ * One event gets 1.25 times `handlerTime`, as a margin. Ten events get 2.4 times. That growth assumes that half of a
+ * handler's time is fixed, and that the other half is exponentially distributed. The slowest of n handlers then takes about
+ * ln(n) / 2 times `handlerTime` longer, which is 1.15 × log10(n). `npm run bench -- rate-limit` shows the resulting rate.
  */
 function batchSeconds(handlerTime: number, batchSize: number): number {
   return handlerTime * (1.25 + 1.15 * Math.log10(batchSize)) + OVERHEAD_SECONDS * batchSize

@@ -2,7 +2,8 @@
  * Where today's package may differ from what an earlier release's tests expect. Only two things belong here: a message
  * that was reworded, and a result that was wrong. Anything else that fails is a break, so fix the package.
  *
- * An exception edits the expected value. The test still runs, with all its other assertions.
+ * Most exceptions edit an expected value. Some edit a test's input, because the package now refuses that input or treats it
+ * differently. Such an edit always needs an upgrade step. Either way, the test still runs with all its other assertions.
  */
 interface Exception {
   readonly why: string
