@@ -1,5 +1,6 @@
 import { LAMBDA_MAX_TIMEOUT_SECONDS } from '../../limits.js'
 import type { Clock } from '../../util/clock.js'
+import { MAX_PAUSE_SECONDS } from '../message/retry-schedule.js'
 
 /** A few failed tries can be chance. They count only once they exceed the successful calls between them by this many. */
 const MIN_SURPLUS = 3
@@ -16,6 +17,8 @@ export interface Pauses {
   readonly seconds: number
   /** What the provider asked for in the last of them. */
   readonly askedSeconds: number
+  /** Whether the provider has asked for more than `MAX_PAUSE_SECONDS` twice in a row, even if calls succeeded in between. */
+  readonly isLongAgain: boolean
 }
 
 /**
@@ -35,6 +38,8 @@ export class Outage {
   #failedTries = { since: 0, last: 0, surplus: 0 }
   #blockedStarts = { since: 0, last: 0 }
   #pauses = { since: 0, last: 0, messageId: '', askedSeconds: 0, isOver: true }
+  /** When the provider began to ask only for more than `MAX_PAUSE_SECONDS`. Undefined after a shorter pause. */
+  #longSince: number | undefined
   #hasSucceeded = false
 
   constructor(clock: Pick<Clock, 'now'>) {
@@ -47,8 +52,11 @@ export class Outage {
   }
 
   get pauses(): Pauses | undefined {
-    const { since, askedSeconds, isOver } = this.#pauses
-    return isOver ? undefined : { seconds: (this.#clock.now() - since) / 1000, askedSeconds }
+    const { since, last, askedSeconds, isOver } = this.#pauses
+    if (isOver) return undefined
+    // Calls that were refused at the same time belong to one pause.
+    const isLongAgain = last - (this.#longSince ?? last) >= MAX_PAUSE_SECONDS * 1000
+    return { seconds: (this.#clock.now() - since) / 1000, askedSeconds, isLongAgain }
   }
 
   noteSuccessfulCall(): void {
@@ -89,5 +97,6 @@ export class Outage {
     const isRepeated = messageId === before.messageId && now - before.last <= MAX_RETURN_GAP
     const since = before.isOver && !isRepeated ? now : before.since
     this.#pauses = { since, last: now, messageId, askedSeconds, isOver: false }
+    this.#longSince = askedSeconds > MAX_PAUSE_SECONDS ? (this.#longSince ?? now) : undefined
   }
 }

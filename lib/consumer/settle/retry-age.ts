@@ -18,7 +18,7 @@ import {
 import type { Outage } from '../rate-limit/outage.js'
 import type { Attempt, ReturnReason } from './attempt.js'
 
-/** An early event reports the age of its gap instead. If the invocation had no time left for an event, nothing has gone wrong. */
+/** An event that waits for an earlier one has its own metric. If the invocation had no time left for an event, nothing has gone wrong. */
 const EXCUSED: ReadonlySet<ReturnReason> = new Set(['early', 'noTime'])
 
 /** A healthy provider asks for pauses too. They count as trouble only once they have been renewed for this long. */
@@ -81,14 +81,17 @@ export function decideRetryAge(
  */
 function ageOfPause(current: Try, reason: 'paused' | 'noTurn', outage: Outage): number | undefined {
   if (outage.pauses === undefined) return undefined
-  const { seconds, askedSeconds } = outage.pauses
-  // Lambda can end a process between two long pauses, so a process without a successful call may have missed earlier ones.
-  // And a success says nothing about a message whose own call is refused. In both cases, other evidence counts too.
+  const { seconds, askedSeconds, isLongAgain } = outage.pauses
+  // Lambda can end a process between two long pauses. So a process without a successful call may have missed earlier ones,
+  // and it believes a provider that says that its refusal will last.
   const isNewProcess = !outage.hasSucceeded
-  const keepsComingBack = askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES
-  const isLasting = isNewProcess
-    ? keepsComingBack || askedSeconds >= LASTING_PAUSE_SECONDS
-    : keepsComingBack && reason === 'paused'
+  const isAnnounced = isNewProcess && askedSeconds >= LASTING_PAUSE_SECONDS
+  // Many receives also show that long pauses have lasted. But a waiting message can have them from healthy short pauses,
+  // if this process has seen calls succeed and only one long pause.
+  const receivesCount = reason === 'paused' || isNewProcess || isLongAgain
+  const keepsComingBack =
+    receivesCount && askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES
+  const isLasting = isAnnounced || keepsComingBack
   return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seconds, current.secondsSinceSent))
 }
 

@@ -201,6 +201,13 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
     },
     {
       ...pausingAll,
+      title: 'every call gets a pause of a day, but half of the events need no call',
+      // Without `withTurns`, those events look like calls that succeed.
+      ...{ kinds: { limited: KINDS.limited }, minutes: 120 },
+      call: (id, { sleep }) => (/[02468]$/.test(id) ? sleep(1.5) : pause(DAY)),
+    },
+    {
+      ...pausingAll,
       title: 'every call gets a pause of ten minutes',
       call: () => pause(10 * MINUTE),
       isException: (_, { isCold }) => isCold,
