@@ -22,6 +22,9 @@ const HTTP_RESPONSE_KEYS: ReadonlySet<string> = new Set([
   'isBase64Encoded',
 ])
 
+/** The key that every Effect has, in that library's versions 3 and 4. */
+const EFFECT_MARKS: readonly PropertyKey[] = [Symbol.for('effect/Effect'), '~effect/Effect']
+
 type Warning = Readonly<Parameters<typeof warnOnce>>
 
 /** Looks at a handler's result, or at each element if the result is an array. */
@@ -36,8 +39,8 @@ function findWarnings(result: unknown, eventType: string, tx: Transaction | unde
     for (const value of isArray ? result : [result])
       if (isValidatedEvent(value)) {
         if (!tx?.events.includes(value) && !wasCommitted(value)) warnings.push(unpublished(value.eventType))
-      } else if (isUnfinishedWork(value)) warnings.push(unfinished(eventType))
-      else if (isFailure(value, isArray)) warnings.push(failed(eventType))
+      } else if (isFailure(value, isArray)) warnings.push(failed(eventType))
+      else if (isUnfinishedWork(value)) warnings.push(unfinished(eventType))
   } catch {
     // A getter or a proxy of the result has thrown. The handler has succeeded, so that must not fail its event.
   }
@@ -46,16 +49,25 @@ function findWarnings(result: unknown, eventType: string, tx: Transaction | unde
 
 function isUnfinishedWork(value: unknown): boolean {
   if (!isObject(value)) return typeof value === 'function'
-  const has = (method: string): boolean => typeof Reflect.get(value, method) === 'function'
-  const isPromise = has('then')
-  const isGenerator = has('next') && has('throw')
+  const isPromise = hasMethod(value, 'then')
+  const isGenerator = hasMethod(value, 'next') && hasMethod(value, 'throw')
   // A Node.js stream has `pipe` too, but it is an event emitter.
-  const isObservableOrEffect = has('pipe') && !has('on')
+  const isObservableOrEffect = hasMethod(value, 'pipe') && !hasMethod(value, 'on') && !isEffectData(value)
   return isPromise || isGenerator || isObservableOrEffect
 }
 
+/** The Effect library gives `pipe` to its data types too. An Option has a `_tag`. A Chunk has `toJSON`, but no Effect's mark. */
+function isEffectData(value: object): boolean {
+  if ('_tag' in value) return true
+  return hasMethod(value, 'toJSON') && !EFFECT_MARKS.some((mark) => mark in value)
+}
+
+function hasMethod(value: object, name: string): boolean {
+  return typeof Reflect.get(value, name) === 'function'
+}
+
 function isFailure(value: unknown, isElement: boolean): boolean {
-  if (!isPlainObject(value)) return isError(value)
+  if (!isPlainObject(value)) return isError(value) || isFailedExit(value)
   const { status, reason, batchItemFailures, statusCode } = value
   const keys = (): string[] => Object.keys(value)
   // `Promise.allSettled` returns an array. Elsewhere, such an object can be a decision, unless its reason is an error.
@@ -64,6 +76,16 @@ function isFailure(value: unknown, isElement: boolean): boolean {
   const hasFailedItems = Array.isArray(batchItemFailures) && batchItemFailures.length > 0
   const isServerError = Number(statusCode) >= 500 && keys().every((key) => HTTP_RESPONSE_KEYS.has(key))
   return isRejection || hasFailedItems || isServerError
+}
+
+/** What `Effect.fail` makes, and what `Effect.runPromiseExit` returns after a failure. */
+function isFailedExit(value: unknown): boolean {
+  return (
+    isObject(value) &&
+    hasMethod(value, 'pipe') &&
+    Reflect.get(value, '_tag') === 'Failure' &&
+    'cause' in value
+  )
 }
 
 /** Under Jest, Node's own errors come from another realm, and are no instances of `Error`. */

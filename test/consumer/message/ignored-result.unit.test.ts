@@ -40,6 +40,10 @@ class Observable {
   pipe() {}
 }
 
+/** Like all values of the Effect library, it has `pipe` and `toJSON`. */
+const effectValue = (fields: object) => Object.assign(Object.create({ pipe() {}, toJSON() {} }), fields)
+const EFFECT = { [Symbol.for('effect/Effect')]: {} }
+
 function* steps() {
   yield 1
 }
@@ -54,7 +58,8 @@ const WORK: Record<string, () => unknown> = {
   'a function': () => async () => undefined,
   'an Observable': () => new Observable(),
   'an Observable from an async function': async () => new Observable(),
-  'an Effect': () => ({ _op: 'Sync', pipe: () => undefined }),
+  'an Effect of version 3': () => effectValue(EFFECT),
+  'an Effect of version 4': () => effectValue({ '~effect/Effect': {} }),
   'a generator': steps,
   'an async generator': pages,
   'an array of promises': () => [1, 2].map(async (number) => number),
@@ -65,6 +70,8 @@ const FAILURES: Record<string, () => unknown> = {
   'an error': () => refusal,
   'an error that it has caught': () => Promise.reject(new TypeError('Failed')).catch((error) => error),
   'an error from another realm': () => runInNewContext('new Error()'),
+  'an error that is an Effect too': () => Object.assign(new Error(), EFFECT, { pipe() {} }),
+  'a failed Exit': () => effectValue({ ...EFFECT, _tag: 'Failure', cause: {} }),
   'an array with an error': () => [1, refusal],
   'a rejection from allSettled': () => Promise.allSettled([1, Promise.reject(refusal)]),
   'a rejection whose reason is text': () => Promise.allSettled([Promise.reject('Refused')]),
@@ -119,6 +126,9 @@ const ORDINARY: Record<string, unknown> = {
   'a decision to reject': { status: 'rejected', reason: 'Out of stock' },
   'rejected rows': [{ id: 1, status: 'rejected', reason: 'Out of stock' }],
   'an entity with the methods `subscribe` and `next`': new Customer(),
+  "Effect's Option": effectValue({ ...EFFECT, _tag: 'Some', value: 1 }),
+  "Effect's Chunk": effectValue({ length: 0 }),
+  'a successful Exit': effectValue({ ...EFFECT, _tag: 'Success', value: 1 }),
   'a Map': new Map([['error', refusal]]),
   "a Map's keys": new Map().keys(),
   'a Date': new Date(),
