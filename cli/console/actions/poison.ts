@@ -97,7 +97,7 @@ export class Poison {
     )
     this.#poisoned.set(identity.eventId, { key, intended })
     dropOldest(this.#poisoned, MAX_POISONED)
-    return `${type} was entered by hand, without its last brace. It cannot be sent like this. Open it under Dead letters, put the brace back, then redrive it.`
+    return `${type} was entered by hand, without its last brace. It cannot be sent like this. Open it under Outbox dead letters, put the brace back, then redrive it.`
   }
 
   isRepairable(eventId: string): boolean {

@@ -82,7 +82,7 @@ function Lane({ lane, namesBus, open }: LaneProps): JSX.Element {
       )}
       {redriveCommand !== null && (
         <p class="note redrive">
-          To redrive: <code title={redriveCommand}>{redriveCommand}</code>
+          To redrive: <code>{redriveCommand}</code>
         </p>
       )}
     </li>

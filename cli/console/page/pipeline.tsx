@@ -135,7 +135,7 @@ function DeadLetters(props: DeadLettersProps): JSX.Element {
   const { notices, rows } = deadLetters
   return (
     <Stage
-      title="Dead letters"
+      title="Outbox dead letters"
       count={dead}
       unit="dead"
       mood={dead > 0 ? 'problem' : undefined}

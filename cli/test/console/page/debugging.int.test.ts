@@ -309,6 +309,17 @@ describe('a long flow, and a week later', () => {
     const [npx, name, ...words] = (await redCard().locator('code').innerText()).split(' ')
     expect([npx, name, words[0]]).toEqual(['npx', 'serverless-outbox', 'redrive'])
 
+    const viewport = page.viewportSize()
+    await page.setViewportSize({ width: 375, height: 700 })
+    const command = await redCard().locator('code').boundingBox()
+    expect(command && command.x + command.width).toBeLessThan(375)
+    expect(
+      await redCard()
+        .locator('code')
+        .evaluate((code) => code.getClientRects().length),
+    ).toBeGreaterThan(1)
+    if (viewport) await page.setViewportSize(viewport)
+
     const target = words.slice(1).filter((word) => word !== '--all')
     expect(await runCli(['drop', '--aggregate', 'Order/bounced', '--yes', ...target])).toMatchObject({
       code: 0,

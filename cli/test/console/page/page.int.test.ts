@@ -153,7 +153,7 @@ it('shows the waiting events and their age during an outage, and their delivery 
 
 it('shows the dead letter of a poison event, and delivers it after the repair', async () => {
   await button('Poison event').click()
-  await stage('Dead letters')
+  await stage('Outbox dead letters')
     .filter({ hasText: /1 dead\s*1 in the queue/ })
     .waitFor()
   const ownCalls: string[] = []
@@ -162,7 +162,7 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
       if (caller.kind === 'user') ownCalls.push(operation)
     },
   })
-  await stage('Dead letters').getByRole('listitem').getByRole('button').click()
+  await stage('Outbox dead letters').getByRole('listitem').getByRole('button').click()
   const notice = page.getByLabel('Notice in the dead-letter queue')
   await notice.waitFor()
   unlisten()
@@ -181,7 +181,7 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
   await button('Redrive').click()
   await outcome('1 event redriven')
   await advance('1 min')
-  await stage('Dead letters')
+  await stage('Outbox dead letters')
     .filter({ hasText: /0 dead\s*0 in the queue/ })
     .waitFor()
   await page.getByRole('listitem').filter({ hasText: 'Handed to audit' }).waitFor()
@@ -193,13 +193,13 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
 
 it('redrives all dead letters together, and an unrepaired one dies again', async () => {
   await button('Poison event').click()
-  await stage('Dead letters')
+  await stage('Outbox dead letters')
     .filter({ hasText: /1 dead\s*1 in the queue/ })
     .waitFor()
   await button('Redrive all').click()
   await outcome('Still broken: Order/')
   await advance('1 min')
-  await stage('Dead letters')
+  await stage('Outbox dead letters')
     .filter({ hasText: /1 dead\s*1 in the queue/ })
     .waitFor()
   // A click anywhere on the line opens the event.
