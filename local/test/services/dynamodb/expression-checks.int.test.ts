@@ -309,6 +309,11 @@ describe('as docs/local-cloud/differences.md says, dynoxide still accepts', () =
     }
   })
 
+  it("an undefined placeholder in a part of a single put's condition that it need not evaluate", async () => {
+    const put = { TableName, Item: Key, ConditionExpression: `${TRUE} OR note = :missing` }
+    await expect(db.putItem(put)).resolves.toBeDefined()
+  })
+
   it("a start key outside the query's key condition", async () => {
     const query = { KeyConditionExpression: 'pk = :v', ExpressionAttributeValues: TEXT }
     await expect(db.query({ TableName, ...query, ExclusiveStartKey: Key })).resolves.toBeDefined()
