@@ -85,6 +85,18 @@ describe('the commands in the docs', () => {
     for (const { page, line } of mentions)
       expect.soft(unknownNames(line, outbox), `${page}: ${line}`).toEqual([])
   })
+
+  // Without `--consumer`, the command lists only the outbox's own dead letters.
+  it.each([
+    ['README.md', 'Gifts'],
+    ['docs/guide/04-failures.md', 'Mail'],
+  ])('ask for the dead letters of the consumer that fails in %s', async (page, consumer) => {
+    const lists = [...shellCommands(page).map(({ command }) => command), ...inlineCode(page)].filter((line) =>
+      /outbox list .*--status dead/.test(line),
+    )
+    expect(lists).toEqual([expect.stringContaining(`--consumer ${consumer} `)])
+    for (const line of lists) expect(await usageErrors(line)).toEqual([])
+  })
 })
 
 describe('this check', () => {
