@@ -25,7 +25,10 @@ export interface RetentionPeriod extends Span {
 }
 
 const FOREVER = Number.POSITIVE_INFINITY
-/** An invocation that began before a deployment keeps its settings. Lambda ends it after this time. */
+/**
+ * An invocation that began before a deployment keeps its settings, and is assumed to end within this time. Lambda allows
+ * 30 minutes, so a relay or a sweeper with a longer `timeout` can outlast it.
+ */
 const LONGEST_INVOCATION = 15 * 60_000
 /** The construct allows no shorter `retention`. */
 const MIN_RETENTION = 86_400_000

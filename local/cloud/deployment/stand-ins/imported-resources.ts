@@ -251,7 +251,7 @@ function keyOf({ kind, name }: Import): string {
   return `${kind}:${name}`
 }
 
-/** The real settings are unknown. These suit every sender, and a function with the longest timeout. */
+/** The real settings are unknown. These suit every sender, and a function with a timeout of up to 15 minutes. */
 function queueSettings(name: string): JsonRecord {
   return {
     VisibilityTimeout: 900,
