@@ -8,7 +8,7 @@ permissions:
   contents: read
 
 jobs:
-  # Runs what the repository and its dependencies bring, so it is given nothing worth stealing.
+  # This job runs code from the repository and its dependencies, so it gets no secrets and cannot publish.
   check:
     runs-on: ubuntu-latest
     timeout-minutes: 120
@@ -42,7 +42,7 @@ jobs:
           test -z "$missing"
       - run: bash .ci/run
       - run: bash .ci/run before-release
-      # npm holds the provenance against it, and a clone does not know where it will be hosted.
+      # npm checks the provenance against `repository.url`. package.json has none, because its host is not known yet.
       - run: npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm run try-package -- --out release
       - id: tarball
@@ -55,14 +55,14 @@ jobs:
           path: release/*.tgz
           if-no-files-found: error
 
-  # Runs nothing but npm: no checkout, no install, no script of the package.
+  # This job can publish, so it runs none of the repository's code: no checkout, no install and no package script.
   publish:
     needs: check
     runs-on: ubuntu-latest
     timeout-minutes: 10
     environment: npm
     permissions:
-      # npm knows by it which workflow of which commit made the package.
+      # This token tells npm which workflow and commit made the package.
       id-token: write
     steps:
       - uses: actions/setup-node@49933ea5288caeca8642d1e84afbd3f7d6820020 # v4.4.0
@@ -75,6 +75,6 @@ jobs:
         run: echo "$SHA256  $(ls ./*.tgz)" | sha256sum --check --strict
         env:
           SHA256: ${{ needs.check.outputs.sha256 }}
-      - name: npm is one that trusted publishing knows, 11.5.1 or later
+      - name: npm is 11.5.1 or later, as trusted publishing requires
         run: test "$(printf '%s\n' 11.5.1 "$(npm --version)" | sort --version-sort | head -1)" = 11.5.1
       - run: npm publish ./*.tgz --provenance --access public --ignore-scripts
