@@ -1,8 +1,9 @@
-import { checkExamples, checkExamplesIgnored } from './examples.js'
+import { checkExamplesIgnored } from './examples.js'
 import { bundleService, installOldSdks, runFunctions, useOldClients } from './functions.js'
 import { commitSources, installFromGit, runInPlugAndPlay } from './git-install.js'
 import { checkWithoutPeers, installPackage, installPeers } from './install.js'
 import { runExampleTests, runJest, SWC_JEST, TS_JEST } from './jest.js'
+import { checkLinks } from './links.js'
 import { runNestApp } from './nestjs.js'
 import { checkNotices } from './notices.js'
 import { addToOldLock, pinOldSdk, runOldApp } from './old-lock.js'
@@ -20,7 +21,7 @@ type PlannedStep = readonly [name: string, step: Step, needs?: string]
 const PLAN: readonly PlannedStep[] = [
   ['pack', pack],
   ['files', checkFiles, 'pack'],
-  ['links', checkExamples, 'pack'],
+  ['links', checkLinks, 'pack'],
   ['notices', checkNotices, 'pack'],
   ['lint', lintPackage, 'pack'],
   ['imports', checkImports, 'pack'],

@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
-import { findMissingExamples } from '../../scripts/try-package/examples.js'
+import { findMissingFiles } from '../../scripts/try-package/links.js'
 import { SDK_OVERRIDES } from '../../scripts/try-package/old-lock.js'
 import { PRODUCTION_INSTALL } from '../../scripts/try-package/production.js'
 import { chooseSteps } from '../../scripts/try-package/steps.js'
@@ -97,12 +97,12 @@ it.each([
 })
 
 // This uses `exec`, because npm needs a shell on Windows.
-it('npm pack includes only the expected files, and every example that a page links to', async () => {
+it('npm pack includes only the expected files, and every file that a page links to', async () => {
   const { stdout } = await promisify(exec)('npm pack --dry-run --ignore-scripts --json')
   const paths = parsePackReport(stdout).files.map(({ path }) => path)
   expect(paths).toContain('README.md')
   expect(unexpectedFiles(paths)).toEqual([])
-  expect(await findMissingExamples('.', paths)).toEqual([])
+  expect(await findMissingFiles('.', paths)).toEqual([])
 })
 
 it('`files` has no negated pattern, with which Yarn 1 would pack our sources', async () => {
@@ -113,6 +113,7 @@ it('`files` has no negated pattern, with which Yarn 1 would pack our sources', a
 it.each([
   'dist/lib/index.js.map',
   'lib/index.ts',
+  'bench/index.ts',
   'examples/existing-service/test/checkout.test.ts',
   'examples/nestjs/package-lock.json',
   'examples/nestjs/.npmrc',

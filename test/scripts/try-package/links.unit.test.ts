@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { findMissingExamples } from '../../../scripts/try-package/examples.js'
+import { findMissingFiles } from '../../../scripts/try-package/links.js'
 
 async function findMissingIn(files: Readonly<Record<string, string>>): Promise<string[]> {
   const root = await mkdtemp(join(tmpdir(), 'packed-examples-'))
@@ -11,15 +11,16 @@ async function findMissingIn(files: Readonly<Record<string, string>>): Promise<s
     await mkdir(dirname(join(root, path)), { recursive: true })
     await writeFile(join(root, path), text)
   }
-  return findMissingExamples(root, Object.keys(files))
+  return findMissingFiles(root, Object.keys(files))
 }
 
-it('finds the dead links into examples/, and no other links', async () => {
+it('finds every relative link that leads out of the package', async () => {
   expect(
     await findMissingIn({
       'docs/page.md': [
         '[a file](../examples/shop/app.ts), [a folder](../examples/shop), [a part](../examples/shop/README.md#run)',
         '[no file](../examples/shop/gone.ts), [no folder](../examples/sho), [a test](../test/shop.test.ts)',
+        '![no picture](gone.png)',
       ].join('\n'),
       'examples/shop/README.md': '[here](#run), [a site](https://example.org), [no file](stack.ts)',
       'examples/shop/app.ts': '',
@@ -27,6 +28,8 @@ it('finds the dead links into examples/, and no other links', async () => {
   ).toEqual([
     'docs/page.md: examples/shop/gone.ts',
     'docs/page.md: examples/sho',
+    'docs/page.md: test/shop.test.ts',
+    'docs/page.md: docs/gone.png',
     'examples/shop/README.md: examples/shop/stack.ts',
   ])
 })
