@@ -1,7 +1,8 @@
 // A consumer ignores what a handler returns. Other frameworks would publish a returned event, run returned work, or retry
 // after a returned failure. So a handler that was written for one of them loses its event here, and gets a warning.
 //
-// Only results with a certain meaning count. Working programs return `error`, `ok: false` and `success: false` too.
+// Only a result that clearly means a failure or unfinished work counts. Working programs return `error`, `ok: false`
+// and `success: false` too.
 
 import { types } from 'node:util'
 import { isValidatedEvent } from '../../event/validated-event.js'
@@ -22,7 +23,7 @@ const HTTP_RESPONSE_KEYS: ReadonlySet<string> = new Set([
   'isBase64Encoded',
 ])
 
-/** The key that every Effect has, in that library's versions 3 and 4. */
+/** The key that marks an Effect, in versions 3 and 4 of the npm package `effect`. */
 const EFFECT_MARKS: readonly PropertyKey[] = [Symbol.for('effect/Effect'), '~effect/Effect']
 
 type Warning = Readonly<Parameters<typeof warnOnce>>
@@ -56,7 +57,10 @@ function isUnfinishedWork(value: unknown): boolean {
   return isPromise || isGenerator || isObservableOrEffect
 }
 
-/** The Effect library gives `pipe` to its data types too. An Option has a `_tag`. A Chunk has `toJSON`, but no Effect's mark. */
+/**
+ * The package `effect` also gives `pipe` to plain data, which is no work. Some of that data has a `_tag`, such as an
+ * optional value. The rest, such as a list, has `toJSON` and lacks `EFFECT_MARKS`.
+ */
 function isEffectData(value: object): boolean {
   if ('_tag' in value) return true
   return hasMethod(value, 'toJSON') && !EFFECT_MARKS.some((mark) => mark in value)
@@ -70,7 +74,7 @@ function isFailure(value: unknown, isElement: boolean): boolean {
   if (!isPlainObject(value)) return isError(value) || isFailedExit(value)
   const { status, reason, batchItemFailures, statusCode } = value
   const keys = (): string[] => Object.keys(value)
-  // `Promise.allSettled` returns an array. Elsewhere, such an object can be a decision, unless its reason is an error.
+  // `Promise.allSettled` returns an array. Outside one, this shape can be a business result, unless its reason is an error.
   const isRejection =
     status === 'rejected' && 'reason' in value && keys().length === 2 && (isElement || isError(reason))
   const hasFailedItems = Array.isArray(batchItemFailures) && batchItemFailures.length > 0

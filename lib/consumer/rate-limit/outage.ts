@@ -17,7 +17,7 @@ export interface Pauses {
   readonly seconds: number
   /** What the provider asked for in the last of them. */
   readonly askedSeconds: number
-  /** Whether the provider has asked for more than `MAX_PAUSE_SECONDS` twice in a row, even if calls succeeded in between. */
+  /** Whether a pause of `MAX_PAUSE_SECONDS` has ended, and the provider has again asked for more, even if calls succeeded. */
   readonly isLongAgain: boolean
 }
 

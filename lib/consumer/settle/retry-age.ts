@@ -76,8 +76,9 @@ export function decideRetryAge(
 }
 
 /**
- * Returns the message's age, but at most the time for which the pauses have lasted. In busy traffic, a new message often
- * makes the first call after each pause, while the old messages get no turn. So this applies to both kinds of message.
+ * In busy traffic, a new message often makes the first call after each pause, while the old messages get no turn. So both
+ * kinds of message report their age. That age is capped at the time for which this process has seen the pauses, unless
+ * something else shows that they have lasted longer.
  */
 function ageOfPause(current: Try, reason: 'paused' | 'noTurn', outage: Outage): number | undefined {
   if (outage.pauses === undefined) return undefined
@@ -86,11 +87,11 @@ function ageOfPause(current: Try, reason: 'paused' | 'noTurn', outage: Outage): 
   // and it believes a provider that says that its refusal will last.
   const isNewProcess = !outage.hasSucceeded
   const isAnnounced = isNewProcess && askedSeconds >= LASTING_PAUSE_SECONDS
-  // Many receives also show that long pauses have lasted. But a waiting message can have them from healthy short pauses,
-  // if this process has seen calls succeed and only one long pause.
-  const receivesCount = reason === 'paused' || isNewProcess || isLongAgain
+  // Each pause raises the waiting messages' receive counts, so a high count can show that long pauses have lasted. But
+  // healthy short pauses raise it too. So we don't trust it if this process has seen calls succeed, and then one long pause.
+  const trustsReceives = reason === 'paused' || isNewProcess || isLongAgain
   const keepsComingBack =
-    receivesCount && askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES
+    trustsReceives && askedSeconds > MAX_PAUSE_SECONDS && current.attempt > NEW_PAUSE_RECEIVES
   const isLasting = isAnnounced || keepsComingBack
   return ifOver(LASTING_PAUSE_SECONDS, Math.min(isLasting ? Infinity : seconds, current.secondsSinceSent))
 }
