@@ -70,12 +70,15 @@ async function repeatUntil(command: string, wanted: RegExp): Promise<string> {
 }
 
 export interface Reading {
-  /** What each `cdk deploy` changes. The page's last one deploys all that remain. */
+  /**
+   * What each `cdk deploy` changes. The page's last one deploys all that remain. A command that names a stack deploys
+   * them to that stack alone.
+   */
   readonly changes?: readonly Partial<Version>[]
   /** What the reader does by hand, before the commands of a step that has these words. */
   readonly byHand?: Readonly<Record<string, (step: string) => unknown>>
-  /** Fills in a command's placeholders, or returns undefined if the command does not apply. */
-  readonly fill?: (command: string, step: string) => string | undefined
+  /** Fills in a command's placeholders, or repeats it for several stacks. Returns undefined if it does not apply. */
+  readonly fill?: (command: string, step: string) => string | string[] | undefined
   /** What a step that says "Wait until" or "Repeat" waits for in its last `outbox` command's output. */
   readonly until?: RegExp
 }
@@ -104,8 +107,10 @@ export async function follow(page: string, heading: string, reading: Reading = {
     const awaited =
       /Wait until|Repeat/.test(step) && commands.findLast((one) => one.startsWith('npx outbox '))
     for (const command of commands) {
+      const stack = /^npx cdk deploy (?:--exclusively )?(\w+)$/.exec(command)?.[1]
       if (command === awaited) printed += await repeatUntil(command, until)
       else if (command.startsWith('npx outbox ')) printed += await type(command)
+      else if (stack !== undefined) await deploy(Object.assign({}, ...remaining), stack)
       else if (command.startsWith('npx cdk deploy') && remaining.length > 0)
         await deploy(
           Object.assign({}, ...remaining.splice(0, step === lastDeployment ? remaining.length : 1)),

@@ -371,6 +371,19 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     })
     expect(printed).not.toContain('Reminder/')
   })
+
+  it('both outboxes move to another bus, and no consumer misses an event', async () => {
+    const printed = await follow(CHANGE, 'Move to another bus', {
+      changes: [{ hasCompanyBus: true }],
+      // The stock service has an outbox and a consumer on the old bus too. A resend would hide a missed event.
+      fill: (command) =>
+        [...new Set([command, command.replace(/Shop|Team/, 'Stock')])].map((one) =>
+          one.replace(' --resend', ''),
+        ),
+    })
+    expect(printed.match(/^paused +delivery$/gm)).toHaveLength(2)
+    expect(printed).not.toContain('MISSING')
+  })
 })
 
 it('in the end, every event has had exactly one effect in each of its consumers', async () => {

@@ -1,5 +1,7 @@
 // Runs the app in a local cloud, sends it traffic, and counts its effects.
 
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { afterAll, expect } from 'vitest'
@@ -96,10 +98,25 @@ export function skipToLastReminder(): Promise<void> {
   return cloud.clock.skip(Math.max(0, lastDueAt - cloud.clock.now()) + 20 * MINUTE)
 }
 
-/** After each change that affects delivery, an order's events go as far as they can before the next change. */
-export async function deploy(change: Partial<Version>): Promise<void> {
+/** Makes a deployment ignore the stacks that this one depends on, as `cdk deploy --exclusively` does. */
+function removeDependencies(assembly: string, stack: string): void {
+  const path = join(assembly, 'manifest.json')
+  const manifest = JSON.parse(readFileSync(path, 'utf8'))
+  manifest.artifacts[stack].dependencies = [`${stack}.assets`]
+  writeFileSync(path, JSON.stringify(manifest))
+}
+
+/**
+ * After each change that affects delivery, an order's events go as far as they can before the next change.
+ *
+ * @param onlyStack deploys that stack alone
+ */
+export async function deploy(change: Partial<Version>, onlyStack?: string): Promise<void> {
   version = { ...version, ...change }
-  await cloud.deploy(synth(version), {
+  const assembly = synth(version)
+  if (onlyStack !== undefined) removeDependencies(assembly, onlyStack)
+  await cloud.deploy(assembly, {
+    stacks: onlyStack === undefined ? undefined : [onlyStack],
     onChange: async ({ type }) => {
       if (!/::(Rule|QueuePolicy|Function|EventSourceMapping)$/.test(type)) return
       await write()

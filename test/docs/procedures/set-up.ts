@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { App, Duration, Stack, Tags } from 'aws-cdk-lib'
 import { AttributeType, type ITable, type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
-import { EventBus } from 'aws-cdk-lib/aws-events'
+import { EventBus, type IEventBus } from 'aws-cdk-lib/aws-events'
 import { type IRole, ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, type Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
@@ -48,6 +48,8 @@ export interface Version {
   readonly others: readonly (ConsumerSpec & { readonly fifo?: true })[]
   /** The consumer in the stack `Stock`. Without it, the app has only one service. */
   readonly reservations?: ConsumerSpec
+  /** Both outboxes use the bus in the stack `Company`, and `Shop` no longer has a bus. */
+  readonly hasCompanyBus?: true
   /** It takes the place of the table of the stock service's outbox. */
   readonly stockTable?: TableAttributesV2
   /** Wraps the shop's outbox in a construct, and gives it the table and the archive that it had. */
@@ -82,7 +84,7 @@ function addStacks(app: App, version: Version, code: string): void {
   const { source, type, reminder, schemaVersion, shipping, others, reservations, moved, tag, mayErase } =
     version
   const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
-  const eventBus = new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') })
+  const eventBus = addBus(shop, version)
   const shipments = runSample<TableV2>(shop, `${sampleWith(CONSUME, 'new TableV2(')}return shipments`, {
     AttributeType,
     TableV2,
@@ -159,8 +161,16 @@ function addStacks(app: App, version: Version, code: string): void {
   if (tag !== undefined) Tags.of(outbox.relayMapping).add('commit', tag)
 }
 
+function addBus(shop: Stack, { hasCompanyBus }: Version): IEventBus {
+  if (!hasCompanyBus) return new EventBus(shop, 'Bus', { eventBusName: 'shop', kmsKey: new Key(shop, 'Key') })
+  const company = new Stack(shop.node.root, 'Company')
+  new EventBus(company, 'Bus', { eventBusName: 'company' })
+  shop.addStackDependency(company)
+  return EventBus.fromEventBusName(shop, 'CompanyBus', 'company')
+}
+
 interface StockProps {
-  readonly eventBus: EventBus
+  readonly eventBus: IEventBus
   readonly handlerOf: (stack: Stack, spec: ConsumerSpec, table: ITable) => LambdaFunction
   readonly table?: TableAttributesV2
   readonly tableStreamArn?: string
