@@ -326,7 +326,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     expect(await outboxName()).not.toBe(oldName)
     expect
       .soft(await type('npx outbox replay --since 30d --until 10d --dry-run --stack Shop'))
-      .toMatch(/^all +2$/m)
+      .toMatch(/^OrderPlaced +2$/m)
     expect(
       await type(`npx outbox replay --to Mail --subscribed --since 1d --event ${deadLetter} --stack Shop`),
     ).toMatch(/Left out: 1 dropped/)

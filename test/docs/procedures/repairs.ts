@@ -37,6 +37,8 @@ import type { Service } from './set-up.js'
 
 const RUNBOOK = 'docs/operations.md'
 const [DAMAGED_ITEMS, DELETED_TABLE] = REPAIRS
+/** Names the statements that let the repair's script read the tables. */
+const SCRIPT_RIGHTS = 'copyBack'
 
 type Names = Readonly<Record<string, string>>
 
@@ -87,13 +89,12 @@ export async function repairDamagedItems(service: Service): Promise<void> {
   await placePaidOrders(1)
   const time = new Date(cloud.clock.now())
   await copyTable(documents, table, copy)
-  cloud.policies.addToResource(arnOf(copy), [
-    { Effect: 'Allow', Principal: '*', Action: 'dynamodb:Scan', Resource: '*' },
+  const allow = (Action: string) => [{ Effect: 'Allow', Principal: '*', Action, Resource: '*' }]
+  cloud.policies.setOnResources(SCRIPT_RIGHTS, [
+    [arnOf(copy), allow('dynamodb:Scan')],
+    [arnOf(copy), allow('dynamodb:DescribeTable')],
+    [arnOf(table), allow('dynamodb:DescribeTable')],
   ])
-  for (const name of [table, copy])
-    cloud.policies.addToResource(arnOf(name), [
-      { Effect: 'Allow', Principal: '*', Action: 'dynamodb:DescribeTable', Resource: '*' },
-    ])
   // The copy has neither these sales nor the deadline.
   await placePaidOrders(2)
   await placeUnpaidOrder()
@@ -116,6 +117,8 @@ export async function repairDamagedItems(service: Service): Promise<void> {
       'redrive any': redriveAll,
     },
   })
+  // A later repair takes the table's statements for its own policy.
+  cloud.policies.setOnResources(SCRIPT_RIGHTS, [])
   expect(restore.mock.calls).toEqual([
     [{ SourceTableName: table, TargetTableName: copy, RestoreDateTime: time }],
   ])
