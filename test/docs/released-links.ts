@@ -141,4 +141,5 @@ export const RELEASED_LINKS: Readonly<Record<string, readonly string[]>> = {
     'docs/guide/02-write.md#three-rules-for-the-table',
   ],
   '0.15.0': ['docs/operations.md#a-stream-function-is-stuck'],
+  '0.16.0': [],
 }
