@@ -383,6 +383,9 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     })
     expect(printed.match(/^paused +delivery$/gm)).toHaveLength(2)
     expect(printed).not.toContain('MISSING')
+    // Before the move, the waiting retry may still be `unknown`.
+    const afterMove = printed.slice(printed.lastIndexOf('npx outbox resume'))
+    expect(afterMove.match(/^Every published event is accounted for/gm), afterMove).toHaveLength(2)
   })
 })
 
