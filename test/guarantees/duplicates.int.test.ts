@@ -144,6 +144,8 @@ it.each([7, 20])(
       entries: ({ Detail: detail }) => String(detail).includes('unlucky'),
       to: new Date(begin + 5 * MINUTE),
     })
+    // The run has so few calls that chance alone may cause no duplicate. So the first events always lose their response.
+    let hasLostResponse = false
     cloud.intercept(async (call, next) => {
       if (call.caller.kind !== 'function' || !duringTrouble()) return next()
       const roll = random()
@@ -152,7 +154,8 @@ it.each([7, 20])(
         await tracker.kill(random() < 0.7 ? relay : sweeper)
         throw new ConnectionReset()
       }
-      if (call.operation === 'PutEvents' && roll < 0.15) {
+      if (call.operation === 'PutEvents' && (roll < 0.15 || !hasLostResponse)) {
+        hasLostResponse ||= sentEventIds(call).length > 0
         await next()
         throw new ConnectionReset()
       }
