@@ -48,10 +48,12 @@ it('whatever goes wrong, no window has too many calls, and waiting makes no dead
   const holds = fc.asyncProperty(
     scenarios,
     ({ spareTimeout, outage: [from, length], pause, ...scenario }) => {
-      const { rate, backlogs, handlerTime } = scenario
+      const { rate, backlogs, handlerTime, computing, calls } = scenario
       // The least that synth accepts, and that leaves the slowest provider its time.
       const forEach = Math.max((5.3 * rate[1]) / rate[0], handlerTime === undefined ? 0 : 28)
-      const timeout = Math.max(10, Math.ceil(backlogs.length * forEach)) + spareTimeout
+      // If handlers ask for their turns, the batch's 3 seconds of computing come before a wait of half the timeout.
+      const shortest = computing && calls ? 16 : 10
+      const timeout = Math.max(shortest, Math.ceil(backlogs.length * forEach)) + spareTimeout
       return expectAllHandled({ ...scenario, timeout, tableOutage: [from, from + length] }, pause)
     },
   )
