@@ -51,8 +51,8 @@ it('whatever goes wrong, no window has too many calls, and waiting makes no dead
       const { rate, backlogs, handlerTime, computing, calls } = scenario
       // The least that synth accepts, and that leaves the slowest provider its time.
       const forEach = Math.max((5.3 * rate[1]) / rate[0], handlerTime === undefined ? 0 : 28)
-      // If handlers ask for their turns, the batch's 3 seconds of computing come before a wait of half the timeout.
-      const shortest = computing && calls ? 16 : 10
+      // A batch computes for 3 seconds, and may then wait for half the timeout. A handler's only call must still fit.
+      const shortest = computing && calls === 1 ? 16 : 10
       const timeout = Math.max(shortest, Math.ceil(backlogs.length * forEach)) + spareTimeout
       return expectAllHandled({ ...scenario, timeout, tableOutage: [from, from + length] }, pause)
     },
