@@ -34,7 +34,7 @@ it(`a function that is killed just before or after ${LONG ? 'any of its calls' :
     () => ({ sweeper: { interval: Duration.minutes(5) } }),
     {},
     // With one shard in commit order, a call's number means the same in each run.
-    { streams: { shards: 1, ...IN_COMMIT_ORDER } },
+    { streams: { shards: 1, recordsPerShard: 0, ...IN_COMMIT_ORDER } },
     await bundleWriter(),
   )
   const { cloud, ledger } = setup
@@ -74,7 +74,8 @@ it(`a function that is killed just before or after ${LONG ? 'any of its calls' :
     reversals += [...order.values()].filter((versions) => !isAscending(versions)).length
   }
   const { lost, phantom, altered } = ledger.balance()
-  expect({ lost, phantom, altered, tooManyDuplicates, outOfOrder }).toEqual({
+  const problems = { lost, phantom, altered, tooManyDuplicates, outOfOrder }
+  expect(problems, JSON.stringify(problems)).toEqual({
     lost: [],
     phantom: [],
     altered: [],

@@ -13,20 +13,27 @@ interface CrashPoint {
   readonly when: 'before' | 'after'
 }
 
+interface Invocation {
+  readonly functionId: string
+  /** How many of the outbox's events it has sent so far. */
+  sent: number
+}
+
 /** Counts the functions' calls during a run of the scenario, and kills a function at a given crash point. */
 export class Crasher {
   readonly #cloud: LocalCloud
   readonly #counts = new Map<string, number>()
-  /** For each environment, how many entries its current invocation has sent. */
-  readonly #sent = new Map<string | undefined, { readonly functionId: string; readonly entries: number }>()
+  /** Each environment's latest invocation in this run. */
+  readonly #invocations = new Map<string | undefined, Invocation>()
+  /** The invocations that the crash ended. Their counts can still rise, because a call may have been on its way. */
+  #killed: readonly Invocation[] = []
   #point: CrashPoint | undefined
-  #bound = 0
 
   constructor(cloud: LocalCloud) {
     this.#cloud = cloud
     cloud.listen({
       onInvocation: (change) => {
-        if (change.kind === 'begin') this.#sent.delete(change.environmentId)
+        if (change.kind === 'begin') this.#invocations.delete(change.environmentId)
       },
     })
     cloud.intercept(this.#interceptor)
@@ -40,8 +47,12 @@ export class Crasher {
   } {
     this.#counts.clear()
     this.#point = point
-    this.#bound = 0
-    return { hasHappened: () => this.#point === undefined, bound: () => this.#bound }
+    this.#invocations.clear()
+    this.#killed = []
+    return {
+      hasHappened: () => this.#point === undefined,
+      bound: () => this.#killed.reduce((sum, { sent }) => sum + sent, 0),
+    }
   }
 
   /** Returns a point before and a point after each call of the last run. */
@@ -64,27 +75,22 @@ export class Crasher {
 
   readonly #interceptor: Interceptor = async (call, next) => {
     if (call.caller.kind !== 'function') return next()
+    const invocation = this.#invocationOf(call)
     const point = this.#count(call)
-    if (point === undefined) {
-      this.#recordSent(call)
-      return next()
-    }
+    if (point?.when !== 'before') invocation.sent += entriesOf(call).length
+    if (point === undefined) return next()
     this.#point = undefined
-    if (point.when === 'after') {
-      this.#recordSent(call)
-      // The function is killed even if the call fails.
-      await next().catch(() => undefined)
-    }
-    for (const { functionId, entries } of this.#sent.values())
-      if (functionId === point.functionId) this.#bound += entries
+    // The function is killed even if the call fails.
+    if (point.when === 'after') await next().catch(() => undefined)
+    this.#killed = [...this.#invocations.values()].filter(({ functionId }) => functionId === point.functionId)
     await this.#cloud.kill(point.functionId)
     throw new ConnectionReset()
   }
 
-  #recordSent(call: ApiCall): void {
-    const { environmentId, name: functionId } = call.caller
-    const before = this.#sent.get(environmentId)?.entries ?? 0
-    this.#sent.set(environmentId, { functionId, entries: before + entriesOf(call).length })
+  #invocationOf({ caller: { environmentId, name: functionId } }: ApiCall): Invocation {
+    const invocation = this.#invocations.get(environmentId) ?? { functionId, sent: 0 }
+    this.#invocations.set(environmentId, invocation)
+    return invocation
   }
 
   /** Counts the call under each of its labels. Returns the crash point if this call reaches it. */
