@@ -31,8 +31,11 @@ async function sellWithRepeatedBatch({ cloud, sell }: StreamShop, publisher = RE
   const crashes = () => cloud.faults.applied().filter(({ kind }) => kind === 'crash')
   const before = crashes().length
   cloud.faults.crash(publisher, { call: 2, when: 'after' })
-  await sell()
-  await cloud.clock.advance('1m')
+  // One change for each batch, because in a batch with two orders the second call can be the other order's read.
+  for (let sold = 0; sold < 4; sold++) {
+    await sell(1)
+    await cloud.clock.advance('15s')
+  }
   expect(crashes().slice(before)).toMatchObject([{ operation: 'TransactWriteItems' }])
 }
 
