@@ -57,6 +57,7 @@ it('an event that crashes every function delays its shard for a while, stays PEN
   for (const claims of [4, 5]) {
     const [bystander] = await writeDueEvents(setup, [`bystander ${claims}`])
     expect(await cloud.invoke(SWEEPER, {})).toMatchObject({ errorType: 'Runtime.ExitError' })
+    await ledger.arrived(published(cloud).length)
     expect(ledger.arrivalsOf(String(bystander?.eventId))).toHaveLength(1)
     expect(await row()).toMatchObject({ obStatus: 'PENDING', obClaims: claims })
     await cloud.clock.advance('2m')
