@@ -179,6 +179,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
       operation: 'PutEvents',
       caller,
       kind: 'partial',
+      entries: () => true,
       code: 'MalformedDetail',
     })
     const letters: [string, string] = [await request({ customer: 'c3' }), await request({ customer: 'c4' })]
