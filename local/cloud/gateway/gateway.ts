@@ -7,7 +7,6 @@ import type { ApiCall } from '../core/service.js'
 import type { ConsumedCapacity, RecordedCall, SpyLog } from '../core/spy-log.js'
 import type { Activity, HeldCalls } from '../time/activity.js'
 import type { Clock } from '../time/clock.js'
-import { getTestTime } from '../time/test-time.js'
 import type { AccessKeys } from './access-keys.js'
 import { type Backend, unknownOperation } from './backend.js'
 import { type CallCapacity, takeConsumedCapacity } from './call-capacity.js'
@@ -124,7 +123,9 @@ export class Gateway {
   }
 
   async #serve(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void> {
-    // For the commands. In the header `Date`, the SDKs would take it for a clock that is wrong.
+    // Functions have the cloud's clock, and other callers have the machine's, so no `Date` header suits them all. An SDK
+    // that sees another time than its own there retries every error. The commands read the time from our own header.
+    outgoing.sendDate = false
     outgoing.setHeader('x-local-cloud-time', this.#options.clock.now())
     try {
       const response = await this.answer(await readRequest(incoming, outgoing))
@@ -286,8 +287,6 @@ function send(outgoing: ServerResponse, response: GatewayResponse, method: strin
   outgoing.writeHead(response.statusCode, {
     'x-amzn-requestid': randomUUID(),
     ...response.headers,
-    // An SDK that sees another time than its own in `date` retries every error.
-    ...(getTestTime() && { date: new Date().toUTCString() }),
     // A HEAD response keeps its own content length, which describes a body that it does not carry.
     ...(method === 'HEAD' ? {} : { 'content-length': String(response.body.length) }),
   })

@@ -6,6 +6,7 @@ import {
   ListApiDestinationsCommand,
   PutEventsCommand,
 } from '@aws-sdk/client-eventbridge'
+import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import {
   GetObjectCommand,
   HeadObjectCommand,
@@ -44,6 +45,35 @@ describe('the gateway', () => {
       },
       expect.objectContaining({ operation: 'SendMessage', caller: user, errorCode: 'QueueDoesNotExist' }),
     ])
+  })
+
+  // The SDK retries any error if a response's `Date` is minutes away from its own clock.
+  it.each([
+    ['dynamodb', 'DynamoDB', "describeTable({ TableName: 'missing' })"],
+    ['eventbridge', 'EventBridge', "describeEventBus({ Name: 'missing' })"],
+    ['s3', 'S3', "getObject({ Bucket: 'missing', Key: 'a' })"],
+    ['sqs', 'SQS', "getQueueUrl({ QueueName: 'missing' })"],
+  ])('gets a call that %s refuses only once after the clock has moved', async (name, client, call) => {
+    const ZipFile = `
+      const { ${client} } = require('@aws-sdk/client-${name}')
+      exports.handler = () => new ${client}({ forcePathStyle: true }).${call}.catch((error) => error.$metadata.attempts)`
+    const cloud = await startCloud({
+      Caller: {
+        Type: 'AWS::Lambda::Function',
+        Properties: {
+          Runtime: 'nodejs24.x',
+          Handler: 'index.handler',
+          Code: { ZipFile },
+          Role: 'arn:aws:iam::000000000000:role/caller',
+        },
+      },
+    })
+    await cloud.clock.advance('10m')
+
+    const invoke = new InvokeCommand({ FunctionName: cloud.physicalId('Caller') })
+    const { Payload } = await new LambdaClient(cloud.clientConfig).send(invoke)
+
+    expect(Payload?.transformToString()).toBe('1')
   })
 
   it('lets an interceptor hold a call until it is released', async () => {
