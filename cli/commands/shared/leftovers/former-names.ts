@@ -44,7 +44,7 @@ function findReplacementTime(
 
 function getInbox({ variables }: FunctionState): InboxTable | undefined {
   const hasInbox = ENVIRONMENT.inboxTableName in variables && ENVIRONMENT.inboxTtlSeconds in variables
-  return hasInbox ? inboxTable({ effects: 'transaction' }, variables) : undefined
+  return hasInbox ? inboxTable(variables) : undefined
 }
 
 /** The state of each function that the stacks have now. */
