@@ -1,6 +1,7 @@
 import type { Stack, StackProps } from 'aws-cdk-lib'
 import type { Template } from 'aws-cdk-lib/assertions'
 import type { OutboxConsumer, TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { handlerFunction } from './consumer-stack.js'
 import { type OutboxStackSetup, setUpOutboxStack } from './outbox-stack.js'
 
@@ -12,14 +13,11 @@ export interface MonitoredStackSetup extends OutboxStackSetup {
 export function setUpMonitoredStack(
   props: (stack: Stack) => TransactionalOutboxProps = () => ({}),
   stackProps?: StackProps,
-  retry = false,
 ): MonitoredStackSetup {
   const setup = setUpOutboxStack(props, stackProps)
   const handler = handlerFunction(setup.stack)
-  return {
-    ...setup,
-    consumer: setup.outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler, retry }),
-  }
+  const shipping = defineConsumer('Shipping', { allEventsOf: 'Order', effects: 'repeatable' })
+  return { ...setup, consumer: setup.outbox.addConsumer(shipping, { handler }) }
 }
 
 /** An alarm's properties in the template. */
