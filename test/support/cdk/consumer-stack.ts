@@ -1,9 +1,9 @@
 import { type App, Stack, type StackProps } from 'aws-cdk-lib'
-import { Template } from 'aws-cdk-lib/assertions'
+import type { Template } from 'aws-cdk-lib/assertions'
 import { Code, type FunctionProps, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { Construct } from 'constructs'
-import { type AddConsumerProps, OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer, type TransactionalOutbox } from 'serverless-outbox/cdk'
 import {
   type ConsumerDefinition,
   type ConsumerDefinitionOptions,
@@ -69,30 +69,14 @@ export function setUpConsumerStack(
   return { stack, outbox, consumer, template }
 }
 
-/** The stack `Shop` with the outbox `Outbox` (source `orders`) and the consumer `Shipping` of `OrderPaid`, in the older form. */
-export function setUpOlderConsumerStack(
-  props: UntypedProps | ((stack: Stack) => UntypedProps) = {},
-  stackProps?: StackProps,
-): ConsumerStackSetup {
-  const { stack, outbox } = setUpOutboxStack({ source: 'orders' }, stackProps)
-  const given = typeof props === 'function' ? props(stack) : props
-  // The cast lets tests reach the validation that protects apps without type checks.
-  const all = {
-    ...('allEventsOf' in given || 'allEvents' in given ? {} : { events: ['OrderPaid'] }),
-    ...('handler' in given ? {} : { handler: handlerFunction(stack) }),
-    ...given,
-  } as unknown as AddConsumerProps
-  const consumer = outbox.addConsumer('Shipping', all)
-  return { stack, outbox, consumer, template: () => Template.fromStack(stack) }
-}
-
 /** Adds the stack `Shipping` to the app, with a consumer in it. */
 export function consumerInOtherStack(
   app: App,
-  props: (stack: Stack) => ConstructorParameters<typeof OutboxConsumer>[2],
+  definition: ConsumerDefinition,
+  props: (stack: Stack) => ConstructorParameters<typeof OutboxConsumer>[3],
   stackProps?: StackProps,
 ): Stack {
   const stack = new Stack(app, 'Shipping', stackProps)
-  new OutboxConsumer(stack, 'Consumer', props(stack))
+  new OutboxConsumer(stack, 'Consumer', definition, props(stack))
   return stack
 }
