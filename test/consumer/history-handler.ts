@@ -1,7 +1,5 @@
-import { type ConsumedEvent, createConsumer, on, PermanentError } from 'serverless-outbox'
-import { thingHappened } from '../support/events.js'
-
-type Transaction = Parameters<NonNullable<Parameters<typeof on>[1]>>[1]
+import { type ConsumedEvent, createConsumer, PermanentError, type Transaction } from 'serverless-outbox'
+import { type ConsumerKind, HISTORY_CONSUMERS } from './history-consumers.js'
 
 /** Appends the event's version and `order` to its aggregate's history. Some texts make it fail instead. */
 const append = (
@@ -19,9 +17,6 @@ const append = (
   })
 }
 
-const common = { inbox: { effects: 'transaction' }, events: [on(thingHappened, append)] } as const
+const kind = process.env['KIND'] as ConsumerKind
 
-export const handler =
-  process.env['HOLDS'] === 'true'
-    ? createConsumer({ ...common, allEventsOf: 'Thing', hold: { start: 'first' } })
-    : createConsumer(common)
+export const handler = createConsumer(HISTORY_CONSUMERS[kind], { ThingHappened: append })

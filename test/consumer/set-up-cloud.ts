@@ -7,11 +7,12 @@ import { Duration, type Stack } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
-import type { OutboxEvent } from 'serverless-outbox'
+import type { ConsumerDefinition, OutboxEvent } from 'serverless-outbox'
 import type { ConsumerRetryProps, HoldProps } from 'serverless-outbox/cdk'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
+import { type ConsumerKind, HISTORY_CONSUMERS } from './history-consumers.js'
 
 // Bundled once for all stacks. The folder is removed with the other temporary files of the test run.
 const folder = await mkdtemp(join(tmpdir(), 'outbox-history-'))
@@ -21,28 +22,17 @@ const { code } = await handlerBundle(
 )
 await writeFile(join(folder, 'index.mjs'), code)
 
-/** Adds a function that runs `history-handler.ts`. */
-export function historyFunction(
-  stack: Stack,
-  id: string,
-  environment: Readonly<Record<string, string>>,
-): LambdaFunction {
+/** Adds a function that runs `history-handler.ts` as this kind of consumer. */
+export function historyFunction(stack: Stack, id: string, kind: ConsumerKind): LambdaFunction {
   return new LambdaFunction(stack, id, {
     code: Code.fromAsset(folder),
     handler: 'index.handler',
-    environment,
+    environment: { KIND: kind },
     runtime: Runtime.NODEJS_24_X,
     // The tests' waits count on the visibility timeout that follows from this.
     timeout: Duration.minutes(1),
   })
 }
-
-const KINDS = {
-  Standard: { events: [thingHappened] },
-  Fifo: { events: [thingHappened], fifo: true },
-  Holding: { allEventsOf: 'Thing' },
-} as const
-export type ConsumerKind = keyof typeof KINDS
 
 interface Options {
   readonly customEventBus?: boolean
@@ -57,7 +47,7 @@ export const happened = (aggregateId: string, aggregateVersion: number, text = '
 /** Deploys an outbox and one consumer of each given kind, each with a separate table. The cloud stops after the test. */
 export async function setUpConsumerCloud(
   kinds: readonly ConsumerKind[],
-  { customEventBus, retry, hold = {} }: Options = {},
+  { customEventBus, retry, hold }: Options = {},
 ) {
   const { cloud, outbox, documents, queues } = await setUpOutboxCloud(
     () => ({ ...(customEventBus && { customEventBus }), monitoring: false }),
@@ -72,10 +62,16 @@ export async function setUpConsumerCloud(
           partitionKey: { name: keys.partitionKey, type: AttributeType.STRING },
           timeToLiveAttribute: 'expiresAt',
         })
-        const handler = historyFunction(stack, `${kind}Function`, { HOLDS: String(kind === 'Holding') })
+        const handler = historyFunction(stack, `${kind}Function`, kind)
         table.grant(handler, 'dynamodb:UpdateItem')
-        const props = kind === 'Holding' ? { ...KINDS[kind], hold } : KINDS[kind]
-        construct.addConsumer(kind, { scope: stack, handler, inbox: { table, keys }, retry, ...props })
+        construct.addConsumer<ConsumerDefinition>(HISTORY_CONSUMERS[kind], {
+          scope: stack,
+          handler,
+          inbox: { table, keys },
+          retry,
+          ...(kind === 'Fifo' && { fifo: true }),
+          ...(kind === 'Holding' && { hold }),
+        })
       }
     },
   )

@@ -1,12 +1,13 @@
 import { vi } from 'vitest'
-import { type ConsumedEvent, createConsumer, type OutboxEvent, on } from '../../lib/index.js'
+import type { KeyNames } from '../../lib/environment.js'
+import { createConsumer, defineConsumer, type EventWithoutOrder, type OutboxEvent } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { FakeClock, START } from '../support/fake-clock.js'
 
 export const DAY: number = 24 * 60 * 60
 
-/** Sets the variables of the construct's `retry: true`, for the queue that `sqsEvent` names. */
+/** Sets the construct's variables for retries, for the queue that `sqsEvent` names. */
 export function stubRetryVariables(queueName = 'queue'): void {
   const variables = {
     OUTBOX_RETRY_GIVE_UP_SECONDS: DAY,
@@ -19,6 +20,25 @@ export function stubRetryVariables(queueName = 'queue'): void {
     OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: 'http://127.0.0.1:9/111122223333/dead',
   }
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, String(value))
+}
+
+/** Sets the construct's variables for an inbox in this table. */
+export function stubInboxVariables(table: {
+  tableName: string
+  keys?: KeyNames
+  ttlAttribute?: string
+}): void {
+  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', table.tableName)
+  vi.stubEnv('OUTBOX_INBOX_PARTITION_KEY', table.keys?.partitionKey)
+  vi.stubEnv('OUTBOX_INBOX_SORT_KEY', table.keys?.sortKey)
+  vi.stubEnv('OUTBOX_INBOX_TTL_ATTRIBUTE', table.ttlAttribute)
+}
+
+/** Sets the construct's variables for an ordered consumer, which include those for retries. */
+export function stubHoldVariables(deadlineSeconds: number, retrySeconds: number): void {
+  stubRetryVariables()
+  vi.stubEnv('OUTBOX_HOLD_DEADLINE_SECONDS', String(deadlineSeconds))
+  vi.stubEnv('OUTBOX_HOLD_RETRY_SECONDS', String(retrySeconds))
 }
 
 /** Creates a batch of one message group. `age` is the seconds since the first receive, and `sent` those since the send. */
@@ -54,6 +74,9 @@ export const eventBatch = (...events: readonly OutboxEvent[]) =>
 
 export const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(payment(aggregateId, version))
 
-/** Creates a consumer of payments with a fixed clock. By default, each wait is the shortest: half of the backoff. */
-export const consumerOf = (handle: (event: ConsumedEvent) => unknown, random = () => 0) =>
-  createConsumer({ name: 'mail', clock: new FakeClock(), random, events: [on(orderPaid, handle)] })
+/** A consumer of payments that has no inbox. */
+export const mail = defineConsumer('mail', { events: [orderPaid], effects: 'repeatable' })
+
+/** Creates that consumer with a fixed clock. By default, each wait is the shortest: half of the backoff. */
+export const consumerOf = (OrderPaid: (event: EventWithoutOrder) => unknown, random = () => 0) =>
+  createConsumer(mail, { OrderPaid }, { clock: new FakeClock(), random })

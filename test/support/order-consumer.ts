@@ -1,8 +1,14 @@
 import { GetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { type ConsumerHandler, createConsumer } from '../../lib/consumer/create-consumer.js'
-import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
-import type { TransactionalConsumerOptions } from '../../lib/consumer/setup/consumer-options.js'
-import type { Transaction } from '../../lib/outbox/transaction.js'
+import {
+  type ConsumedEvent,
+  type ConsumerHandler,
+  type ConsumerHandlerOptions,
+  type ConsumerOrder,
+  createConsumer,
+  defineConsumer,
+  type Transaction,
+} from '../../lib/index.js'
+import { stubInboxVariables } from '../consumer/set-up.js'
 import type { EngineTable } from './dynamodb-engine.js'
 import { orderCancelled, orderPaid } from './events.js'
 
@@ -18,15 +24,22 @@ export interface OrderConsumerSetup {
   readonly items: (prefix: string) => Promise<Record<string, unknown>[]>
 }
 
+interface Options extends ConsumerHandlerOptions<'transaction'> {
+  /** @default 'payments' */
+  readonly name?: string
+  /** An order that waits needs `stubHoldVariables`. @default 'report' */
+  readonly order?: ConsumerOrder
+}
+
 /** Creates a consumer that counts payments in the table of its transactional inbox. `before` runs before each count. */
 export function setUpOrderConsumer(
   table: EngineTable,
-  options: Partial<TransactionalConsumerOptions> = {},
+  { name = 'payments', order = 'report', ...options }: Options = {},
   before: (event: ConsumedEvent, tx: Transaction) => unknown = () => undefined,
 ): OrderConsumerSetup {
   const seenOrder: string[] = []
   let runs = 0
-  const { tableName, keys, ttlAttribute, client } = table
+  const { tableName, keys, client } = table
   const key = (id: string) =>
     keys.sortKey === undefined
       ? { [keys.partitionKey]: `PAYMENTS#${id}` }
@@ -44,17 +57,16 @@ export function setUpOrderConsumer(
       ExpressionAttributeValues: { ':one': 1 },
     })
   }
-  const inbox = { effects: 'transaction', tableName, keys, ttlAttribute, client } as const
-  const settings = {
-    name: 'payments',
-    inbox,
-    events: [on(orderPaid, count), on(orderCancelled, count)],
-    ...options,
-  } as TransactionalConsumerOptions
+  const definition = defineConsumer(name, {
+    events: [orderPaid, orderCancelled],
+    effects: 'transaction',
+    order,
+  })
+  stubInboxVariables(table)
   return {
     seenOrder,
     runs: () => runs,
-    handler: createConsumer(settings),
+    handler: createConsumer(definition, { OrderPaid: count, OrderCancelled: count }, { client, ...options }),
     payments: async (aggregateId) => {
       const { Item } = await client.send(
         new GetCommand({ TableName: tableName, Key: key(aggregateId), ConsistentRead: true }),
