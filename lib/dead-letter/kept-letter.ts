@@ -122,7 +122,7 @@ export function keptText(letter: KeptLetter): string {
 /** @throws TypeError that says what is wrong with the text, and quotes none of it */
 export function parseKeptText(text: string): KeptLetter {
   const stored = parseJson(text)
-  if (!isPlainObject(stored)) throw new TypeError('it is not a JSON object')
+  if (!isPlainObject(stored)) throw new TypeError('it is not a JSON object in UTF-8')
   const { format, ...letter } = stored
   if (typeof format === 'number' && format > FORMAT)
     throw new TypeError(`a later release wrote it in format ${format}, so upgrade serverless-outbox`)

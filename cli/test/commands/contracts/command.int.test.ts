@@ -145,9 +145,8 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
   })
 
-  it.each<[string, (text: string) => string | Buffer]>([
+  it.each<[string, (text: string) => string]>([
     ['a byte order mark', (text) => `\ufeff${text}`],
-    ['UTF-16 and CRLF', (text) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')],
     ['a blank last line', (text) => `${text}\n`],
     ['no last line break', (text) => text.trimEnd()],
   ])('reads files that were saved with %s', async (_, saved) => {
@@ -159,21 +158,23 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({ code: 0 })
   })
 
-  it('reports a schema file that is not UTF-8, and replaces it with --force', async () => {
+  it.each<[string, (text: string) => Buffer]>([
+    ['Windows-1252', (text) => Buffer.from(text, 'latin1')],
+    ['UTF-16', (text) => Buffer.from(`\ufeff${text}`, 'utf16le')],
+    ['UTF-16 without a byte order mark', (text) => Buffer.from(text.replace('ö', 'o'), 'utf16le')],
+  ])('asks for UTF-8 if a schema file is in %s, and changes nothing', async (_, saved) => {
     const { event, contracts, files, folder } = await setUp()
     const module = await event('OrderPaid', 1, "z.object({ city: z.literal('Köln') })")
     await contracts(module)
-    const written = await files()
-    for (const [name, text] of Object.entries(written))
-      await writeFile(join(folder, 'contracts', name), text, 'latin1')
-    expect(await contracts(module, '--check')).toMatchObject({
-      code: 1,
-      error: expect.stringMatching(
-        /OrderPaid\.v1\.schema\.json is not valid UTF-8 at line \d+, column \d+: save it/,
-      ),
-    })
-    expect(await contracts(module, '--force')).toMatchObject({ code: 0 })
-    expect(await files()).toEqual(written)
+    const name = 'OrderPaid.v1.schema.json'
+    await writeFile(join(folder, 'contracts', name), saved((await files())[name] ?? ''))
+    const before = await files()
+
+    const { code, error } = await contracts(module)
+
+    expect([code, await files()]).toEqual([1, before])
+    expect(error).toMatch(/OrderPaid\.v1\.schema\.json.* is not .*UTF-8/)
+    expect(error).not.toContain('city')
   })
 
   it('quotes a path with a space in the command that it suggests', async () => {

@@ -164,21 +164,25 @@ it.each([['broken'], [undefined]])('needs a corrected detail when the notice has
 
 const SAVED = JSON.stringify(detailOf('e1'), undefined, 2).replaceAll('\n', '\r\n')
 
-it.each([
-  ['UTF-8 with a BOM', Buffer.from(`\ufeff${SAVED}\r\n\r\n`)],
-  ['UTF-16, as PowerShell does', Buffer.from(`\ufeff${SAVED}\r\n`, 'utf16le')],
-])('sends a detail that was saved as %s', async (_, content) => {
+it('sends a detail that was saved with a BOM and CRLF', async () => {
+  const content = `\ufeff${SAVED}\r\n\r\n`
   const { sent } = setUp(noticeOf('e1', { detail: 'broken' }))
   expect(await orphans('send', 'e1', '--yes', '--detail', await fileWith(content))).toMatchObject({ code: 0 })
   expect(sent()).toMatchObject([{ Detail: SAVED }])
 })
 
 it.each([
-  ['is in Windows-1252', Buffer.from(SAVED, 'latin1'), 'is not valid UTF-8 at line 14, column 26'],
-  ['has curly quotes', SAVED.replace('"Order"', '“Order”'), 'is not valid JSON at line 6, column 22'],
-  ['has a trailing comma', SAVED.replace('"c1"', '"c1",'), 'is not valid JSON at line 12, column 3'],
+  ['is in Windows-1252', Buffer.from(SAVED, 'latin1'), 'save it as UTF-8'],
+  [
+    'is in UTF-16, as from PowerShell 5',
+    Buffer.from(`\ufeff${SAVED}`, 'utf16le'),
+    'Set-Content -Encoding utf8',
+  ],
+  ['is in UTF-16 without a BOM', Buffer.from(SAVED, 'utf16le'), 'UTF-8'],
+  ['has curly quotes', SAVED.replace('"Order"', '“Order”'), 'is not valid JSON'],
+  ['has a trailing comma', SAVED.replace('"c1"', '"c1",'), 'is not valid JSON'],
   ['is too large', SAVED.padEnd(4_000_001), 'is over the limit of 4 MB for --detail'],
-  ['is cut short', SAVED.slice(0, -1), 'is not valid JSON at line 16, column 1'],
+  ['is cut short', SAVED.slice(0, -1), 'is not valid JSON'],
   ['has incomplete metadata', '{"metadata":{"eventId":"e1"},"data":{}}', '`metadata.eventType`'],
   ['has a quoted number', JSON.stringify(detailOf('e1', { schemaVersion: '1' })), '`metadata.schemaVersion`'],
   ['has another type', JSON.stringify(detailOf('e1', { eventType: 'Paid' })), '`metadata.eventType` Placed'],

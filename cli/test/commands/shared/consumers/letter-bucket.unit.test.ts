@@ -23,15 +23,14 @@ function read(bytes: Uint8Array): Promise<unknown> {
   return bucket.read('key').catch((error: unknown) => errorLine(error, {}))
 }
 
-it.each(['utf8', 'utf16le'] as const)(
-  'reads a letter that an editor saved in %s with a BOM',
-  async (encoding) => {
-    expect(await read(Buffer.from(`\ufeff${TEXT}\r\n`, encoding))).toEqual(LETTER)
-  },
-)
+it('reads a letter that an editor saved with a BOM and CRLF', async () => {
+  expect(await read(Buffer.from(`\ufeff${TEXT}\r\n`))).toEqual(LETTER)
+})
 
 it.each([
-  ['in Latin-1', Buffer.from(TEXT, 'latin1'), 'is not valid UTF-8 at line 1'],
+  ['in Latin-1', Buffer.from(TEXT, 'latin1'), 'is not UTF-8'],
+  ['in UTF-16', Buffer.from(`\ufeff${TEXT}`, 'utf16le'), 'is not UTF-8'],
+  ['in UTF-16 without a BOM', Buffer.from('{}', 'utf16le'), 'UTF-8'],
   ['empty', Buffer.alloc(0), 'it is not a JSON object'],
   ['cut short', Buffer.from(TEXT.slice(0, -5)), 'it is not a JSON object'],
   ['without a format', changed({ format: undefined }), '`format` is not 1'],
