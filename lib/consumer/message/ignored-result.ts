@@ -8,6 +8,7 @@ import { types } from 'node:util'
 import { isValidatedEvent } from '../../event/validated-event.js'
 import { wasCommitted } from '../../outbox/committed-events.js'
 import type { Transaction } from '../../outbox/transaction.js'
+import { stateOf } from '../../outbox/transaction-state.js'
 import { isObject } from '../../util/guards.js'
 import { isPlainObject } from '../../util/json.js'
 import { warnOnce } from '../../util/warn-once.js'
@@ -39,7 +40,8 @@ function findWarnings(result: unknown, eventType: string, tx: Transaction | unde
     const isArray = Array.isArray(result)
     for (const value of isArray ? result : [result])
       if (isValidatedEvent(value)) {
-        if (!tx?.events.includes(value) && !wasCommitted(value)) warnings.push(unpublished(value.eventType))
+        const isInTransaction = tx !== undefined && stateOf(tx).events.includes(value)
+        if (!isInTransaction && !wasCommitted(value)) warnings.push(unpublished(value.eventType))
       } else if (isFailure(value, isArray)) warnings.push(failed(eventType))
       else if (isUnfinishedWork(value)) warnings.push(unfinished(eventType))
   } catch {

@@ -1,0 +1,81 @@
+// What a transaction has collected. It is kept apart from `tx`, so that `tx` has only the methods that users may call.
+
+import { invalidOption } from '../errors.js'
+import type { OutboxEvent } from '../event/event-types.js'
+import { sharedState } from '../util/shared-state.js'
+import { handlerTransactions } from './action-names.js'
+import { AddedAction } from './added-action.js'
+import { warnOfFailedReads, warnOfOtherTable } from './read-mistakes.js'
+import type { Read, ReadSet } from './read-set.js'
+import type { TransactItem } from './transact-item.js'
+
+export type Action = { readonly TableName?: string }
+
+/** The calls of a unit of work's `run` that have joined one transaction. */
+interface JoinedWork {
+  pending: number
+  /** The first error. It is wrapped, because code can throw `undefined`. */
+  failure?: { readonly cause: unknown }
+}
+
+export class TransactionState {
+  /** The caller's writes so far. */
+  readonly actions: TransactItem[] = []
+  readonly events: OutboxEvent[] = []
+  /** Created by the first read. */
+  readSet: ReadSet | undefined
+  hasOmittedTable = false
+  /** Whether it still takes writes and events. A later one would be lost silently, so it throws. */
+  isOpen = true
+  /** Whether the callback has returned, and the commit goes ahead. */
+  isSealed = false
+  readonly joined: JoinedWork = { pending: 0 }
+  readonly #transaction: object
+  readonly #defaultTable: string
+  readonly #added: { readonly kind: keyof TransactItem; readonly action: AddedAction<Action> }[] = []
+
+  constructor(transaction: object, defaultTable: string) {
+    this.#transaction = transaction
+    this.#defaultTable = defaultTable
+    states().set(transaction, this)
+  }
+
+  get reads(): readonly Read[] {
+    return this.readSet?.reads ?? []
+  }
+
+  /** @param method is the name that errors give the call */
+  add(kind: keyof TransactItem, action: Action, method: string): void {
+    this.actions.push({ [kind]: action })
+    this.#added.push({ kind, action: new AddedAction(action, method) })
+  }
+
+  /**
+   * Replaces the actions with copies, so that the caller can no longer change them.
+   * @throws OutboxError INVALID_CONFIGURATION if an object was added twice with different content
+   * @throws OutboxError NO_TRANSACTION if a read is pending
+   */
+  seal(): void {
+    const { readSet, actions } = this
+    readSet?.assertFinished()
+    const handler = handlerTransactions().get(this.#transaction)
+    for (const [index, { kind, action }] of this.#added.entries())
+      actions[index] = { [kind]: action.seal(index, handler) }
+    if (readSet && this.hasOmittedTable) warnOfOtherTable(readSet.reads, actions, this.#defaultTable)
+    if (readSet) warnOfFailedReads(readSet.failed, actions)
+    this.isSealed = true
+  }
+}
+
+/** An outbox can come from another copy of this package than the consumer or the unit of work that uses it. */
+function states(): WeakMap<object, TransactionState> {
+  return sharedState('transaction states', () => new WeakMap())
+}
+
+/** @throws OutboxError INVALID_CONFIGURATION if a copy of another release has made the transaction */
+export function stateOf(transaction: object): TransactionState {
+  const state = states().get(transaction)
+  if (state === undefined)
+    throw invalidOption('outbox', 'come from the same release of this package as the code that uses it')
+  return state
+}
