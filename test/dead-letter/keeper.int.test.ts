@@ -13,12 +13,14 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it, onTestFinished } from 'vitest'
 import { messageAttributes } from '../../lib/aws/sqs-attributes.js'
 import { parseKeptText } from '../../lib/dead-letter/kept-letter.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
 import { override } from '../support/cdk/outbox-stack.js'
+import { orderPaid } from '../support/events.js'
 
 const BODY = '{ "detail": { "name": "Zoë 😀" } }\n'
 
@@ -32,7 +34,7 @@ async function setUp() {
   const common = {
     eventBus: new EventBus(stack, 'Bus'),
     source: 'orders',
-    events: ['OrderPaid'],
+    monitoring: false as const,
     encryptionKey: new Key(stack, 'Key'),
   }
   const handler = (id: string) =>
@@ -41,14 +43,14 @@ async function setUp() {
       handler: 'index.handler',
       code: Code.fromAsset(folder, { exclude: ['out'] }),
     })
+  const define = (name: string) => defineConsumer(name, { events: [orderPaid], effects: 'repeatable' })
   const retry = { giveUpAfter: Duration.seconds(1), keepDeadLettersFor: Duration.days(70) }
   // At the real interval, these weeks would take thousands of runs.
   for (const consumer of [
-    new OutboxConsumer(stack, 'Mail', { ...common, handler: handler('MailHandler'), retry }),
-    new OutboxConsumer(stack, 'Ledger', {
+    new OutboxConsumer(stack, 'Mail', define('Mail'), { ...common, handler: handler('MailHandler'), retry }),
+    new OutboxConsumer(stack, 'Ledger', define('Ledger'), {
       ...common,
       handler: handler('LedgerHandler'),
-      retry: true,
       fifo: true,
     }),
   ])

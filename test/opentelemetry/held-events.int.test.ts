@@ -3,6 +3,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import { stubHoldVariables } from '../consumer/set-up.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderPaid } from '../support/events.js'
 import { setUpSqs } from '../support/mocked-sqs.js'
@@ -19,8 +20,6 @@ beforeEach(() => {
 })
 afterEach(() => sdk.stop())
 
-const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
-
 /** The writer's span ID is the version, repeated. */
 function message(aggregateVersion: number) {
   const traceparent = `00-${'a'.repeat(32)}-${String(aggregateVersion).repeat(16)}-01`
@@ -31,12 +30,8 @@ function message(aggregateVersion: number) {
 }
 
 async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
-  const options = {
-    tracing: openTelemetry(),
-    allEventsOf: 'Order',
-    hold: { start: 'first', ...HOLD },
-  } as const
-  return setUpOrderConsumer(await engine.table(), options, before)
+  stubHoldVariables(600, 10)
+  return setUpOrderConsumer(await engine.table(), { tracing: openTelemetry(), order: 'fromFirst' }, before)
 }
 
 const spanSummaries = () =>

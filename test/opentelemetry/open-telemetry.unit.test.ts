@@ -2,7 +2,12 @@ import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/ap
 import { W3CTraceContextPropagator } from '@opentelemetry/core'
 import { AlwaysOffSampler, NoopSpanProcessor } from '@opentelemetry/sdk-trace-base'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type ConsumedEvent, createConsumerWithoutInbox, on, PermanentError } from '../../lib/index.js'
+import {
+  createConsumerWithoutInbox,
+  defineConsumer,
+  type EventWithoutOrder,
+  PermanentError,
+} from '../../lib/index.js'
 import { type OpenTelemetryOptions, openTelemetry } from '../../lib/opentelemetry/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { orderMoved, thingHappened } from '../support/events.js'
@@ -30,12 +35,12 @@ const thing = (input: object = { traceparent: TRACEPARENT }) =>
   thingHappened.create({ aggregateId: 'private-id', data: { text: 'private text' }, ...input })
 const outcomes = () => sdk.spans().map(({ attributes }) => attributes['outbox.outcome'])
 
-function consumer(handler: (event: ConsumedEvent) => unknown = () => {}, options?: OpenTelemetryOptions) {
-  return recordConsumer({
-    tracing: openTelemetry(options),
-    inbox: { effects: 'transaction' },
-    events: [on(thingHappened, handler)],
-  })
+const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 'transaction' })
+const cache = defineConsumer('Cache', { events: [thingHappened], effects: 'repeatable' })
+const handlers = { ThingHappened: () => {} }
+
+function consumer(handler: (event: EventWithoutOrder) => unknown = () => {}, options?: OpenTelemetryOptions) {
+  return recordConsumer(shipping, { ThingHappened: handler }, { tracing: openTelemetry(options) })
 }
 
 describe('a writer', () => {
@@ -68,11 +73,8 @@ describe('a writer', () => {
 
   const publishing = () =>
     recordConsumer(
-      (outbox) => ({
-        tracing: openTelemetry(),
-        inbox: { effects: 'transaction', outbox },
-        events: [on(thingHappened, ({ aggregateId }, tx) => tx.publish(thing({ aggregateId })))],
-      }),
+      shipping,
+      () => ({ ThingHappened: ({ aggregateId }, tx) => tx.publish(thing({ aggregateId })) }),
       { tracing: openTelemetry() },
     )
 
@@ -156,15 +158,14 @@ describe("a message's span", () => {
   it('shows duplicates, held and ignored events, and none of them is an error', async () => {
     const event = thing()
     await consumer().deliver(event, event)
-    const common = { tracing: openTelemetry(), events: [on(thingHappened, () => {})] }
-    const hold = { start: 'first' } as const
-    await recordConsumer({
-      ...common,
-      inbox: { effects: 'transaction' },
-      allEventsOf: 'Thing',
-      hold,
-    }).deliver(thing({ aggregateVersion: 2 }))
-    await recordConsumer({ ...common, onUnknown: 'ignore' }).deliver(
+    const tracing = openTelemetry()
+    const ordered = defineConsumer('History', {
+      events: [thingHappened],
+      effects: 'transaction',
+      order: 'fromFirst',
+    })
+    await recordConsumer(ordered, handlers, { tracing }).deliver(thing({ aggregateVersion: 2 }))
+    await recordConsumer(cache, handlers, { tracing, onUnknown: 'ignore' }).deliver(
       orderMoved.create({ aggregateId: 'o', data: { to: 'x' } }),
     )
     expect(outcomes()).toEqual(['handled', 'duplicate', 'held', 'ignored'])
@@ -188,10 +189,11 @@ describe("a message's span", () => {
   it.each(FAILURES)(
     'records only the error type for %s, with and without a queue',
     async (_, error, body, outcome, type) => {
-      const handler = createConsumerWithoutInbox({
-        tracing: openTelemetry(),
-        events: [on(thingHappened, () => Promise.reject(error))],
-      })
+      const handler = createConsumerWithoutInbox(
+        cache,
+        { ThingHappened: () => Promise.reject(error) },
+        { tracing: openTelemetry() },
+      )
       expect((await handler(sqsEvent([body]))).batchItemFailures).toHaveLength(1)
       await expect(handler(body)).rejects.toThrow()
       const failed = { 'outbox.outcome': outcome, 'error.type': type }
@@ -241,7 +243,7 @@ describe("a message's span", () => {
 it('a wrong option gets an error that names it', () => {
   const tracing = openTelemetry as never
   expect(() => recordOutbox({ tracing })).toThrow('`tracing` to be what `openTelemetry()` returns')
-  expect(() => recordConsumer({ tracing, events: [on(thingHappened, () => {})] })).toThrow('and call it')
+  expect(() => recordConsumer(cache, handlers, { tracing })).toThrow('and call it')
   expect(() => openTelemetry(true as never)).toThrow('`options` to be an object')
   expect(() => openTelemetry({ parent: true } as never)).toThrow('`parent` to be absent')
   expect(() => openTelemetry({ continueTrace: 'yes' } as never)).toThrow(

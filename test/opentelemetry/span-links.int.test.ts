@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { defineConsumer } from '../../lib/index.js'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { handlerBundle } from '../../scripts/handler-bundle.js'
 import { runCli } from '../support/cli/run-cli.js'
@@ -36,7 +37,8 @@ it.each([
         runtime: Runtime.NODEJS_24_X,
         timeout: Duration.minutes(1),
       })
-      construct.addConsumer('Shipping', { events: [thingHappened], handler, retry: true, replays: true })
+      const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 'repeatable' })
+      construct.addConsumer(shipping, { handler, replays: true })
     },
   )
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)

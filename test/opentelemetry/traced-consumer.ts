@@ -1,5 +1,5 @@
 import { NoopSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace-base'
-import { createConsumerWithoutInbox, deliveryOf, on, PermanentError } from '../../lib/index.js'
+import { createConsumerWithoutInbox, defineConsumer, deliveryOf, PermanentError } from '../../lib/index.js'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { thingHappened } from '../support/events.js'
 import { startSdk } from '../support/opentelemetry.js'
@@ -15,14 +15,17 @@ startSdk({ spanProcessors: [new SpanLogger()] })
 
 let hasGivenUp = false
 
-export const handler = createConsumerWithoutInbox({
-  tracing: openTelemetry(),
-  events: [
-    on(thingHappened, (event) => {
+const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 'repeatable' })
+
+export const handler = createConsumerWithoutInbox(
+  shipping,
+  {
+    ThingHappened: (event) => {
       if (hasGivenUp) return
       if (deliveryOf(event).attempt === 1) throw new TypeError('Not yet')
       hasGivenUp = true
       throw new PermanentError('Rejected')
-    }),
-  ],
-})
+    },
+  },
+  { tracing: openTelemetry() },
+)
