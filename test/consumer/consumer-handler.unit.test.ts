@@ -1,4 +1,4 @@
-import { createConsumerWithoutInbox, on } from 'serverless-outbox'
+import { createConsumerWithoutInbox, defineConsumer } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { thingHappened } from '../support/events.js'
@@ -8,13 +8,13 @@ import { thrownBy } from '../support/thrown-by.js'
 capturedOutput()
 afterEach(() => vi.unstubAllEnvs())
 
-const events = [on(thingHappened, () => undefined)]
+const cache = defineConsumer('Cache', { events: [thingHappened], effects: 'repeatable' })
 
 describe('createConsumerWithoutInbox', () => {
   it('handles events, and reports failures per message', async () => {
     const handled: string[] = []
-    const handler = createConsumerWithoutInbox({
-      events: [on(thingHappened, ({ data }) => handled.push(data.text))],
+    const handler = createConsumerWithoutInbox(cache, {
+      ThingHappened: ({ data }) => handled.push(data.text),
     })
     const event = eventBridgeEvent(thingHappened.create({ aggregateId: 'a', data: { text: 'hello' } }))
     const Records = [
@@ -40,14 +40,21 @@ describe('createConsumerWithoutInbox', () => {
   })
 
   it('refuses an inbox, instead of running without it', () => {
-    const options = { name: 'mailer', events, inbox: { effects: 'outside', tableName: 'inbox' } } as const
-    // @ts-expect-error
-    expect(thrownBy(() => createConsumerWithoutInbox(options)).details.path).toBe('inbox')
+    const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'outside' })
+    const error = thrownBy(() =>
+      Reflect.apply(createConsumerWithoutInbox, undefined, [mail, { ThingHappened() {} }]),
+    )
+    expect(error.details.path).toBe('effects')
+    expect(error.message).toContain('use `createConsumer`')
   })
 
   it('refuses to start if its construct has an inbox', () => {
     vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
-    vi.stubEnv('OUTBOX_INBOX_TTL_SECONDS', '60')
-    expect(thrownBy(() => createConsumerWithoutInbox({ events })).details.path).toBe('inbox')
+    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', 'arn:aws:sqs:eu-west-1:111122223333:q')
+    vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', 'Cache')
+    vi.stubEnv('OUTBOX_INBOX_EFFECTS', 'outside')
+    expect(thrownBy(() => createConsumerWithoutInbox(cache, { ThingHappened() {} })).details.path).toBe(
+      'effects',
+    )
   })
 })

@@ -1,31 +1,31 @@
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { createConsumer } from '../../lib/consumer/create-consumer.js'
-import { type ConsumedEvent, on } from '../../lib/consumer/message/subscription.js'
-import { defineEvent } from '../../lib/event/define-event.js'
-import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import {
+  type ConsumerHandlerOptions,
+  createConsumer,
+  defineConsumer,
+  defineEvent,
+  type EventWithoutOrder,
+} from '../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
 import { orderCancelled, orderPaid, payment } from '../support/events.js'
-import { capturedOutput } from '../support/output.js'
-import { failures } from './set-up.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
+import { failures, mail } from './set-up.js'
 
 const output = capturedOutput()
+emittedWarnings()
+
+const notes = defineConsumer('notes', { events: [orderPaid, orderCancelled], effects: 'repeatable' })
 
 /** Creates a consumer without an inbox that records its events. It throws for those that `fails` selects. */
-function setUp(
-  options: Partial<Parameters<typeof createConsumer>[0]> = {},
-  fails = (_: ConsumedEvent) => false,
-) {
-  const handled: ConsumedEvent[] = []
-  const record = async (event: ConsumedEvent) => {
+function setUp(options: ConsumerHandlerOptions<'repeatable'> = {}, fails = (_: EventWithoutOrder) => false) {
+  const handled: EventWithoutOrder[] = []
+  const record = async (event: EventWithoutOrder) => {
     await Promise.resolve()
     if (fails(event)) throw new Error('the effect failed')
     handled.push(event)
   }
-  const handler = createConsumer({
-    name: 'notes',
-    events: [on(orderPaid, record), on(orderCancelled, record)],
-    ...(options as object),
-  })
+  const handler = createConsumer(notes, { OrderPaid: record, OrderCancelled: record }, options)
   return { handled, handler }
 }
 
@@ -56,18 +56,19 @@ describe('reading a message', () => {
   })
 
   it('ignores `order` and `isReplay` in the metadata, because the consumer sets them', async () => {
-    const { handled, handler } = setUp()
-    await handler(sqsEvent([detailWith({ order: 'next', isReplay: true })]))
-    expect(handled[0]).not.toHaveProperty('order')
-    expect(handled[0]?.isReplay).toBe(false)
+    // With `order: 'report'`, the handler may read `order`. Only a version gives it a value.
+    const search = defineConsumer('Search', { events: [orderPaid], effects: 'transaction', order: 'report' })
+    const OrderPaid = vi.fn()
+    await recordConsumer(search, { OrderPaid }).handler(
+      sqsEvent([detailWith({ order: 'next', isReplay: true })]),
+    )
+    const [event] = OrderPaid.mock.calls[0] ?? []
+    expect([event.order, event.isReplay]).toEqual([undefined, false])
   })
 
   it("calls the handler for the event's type", async () => {
     const [paid, cancelled] = [vi.fn(), vi.fn()]
-    const handler = createConsumer({
-      name: 'c',
-      events: [on(orderPaid, paid), on(orderCancelled, cancelled)],
-    })
+    const handler = createConsumer(notes, { OrderPaid: paid, OrderCancelled: cancelled })
     const event = orderCancelled.create({ aggregateId: 'o-1', data: { reason: 'late' } })
     await handler(sqsEvent([eventBridgeEvent(event)]))
     expect([paid, cancelled].map(({ mock }) => mock.calls.length)).toEqual([0, 1])
@@ -103,7 +104,7 @@ describe('reading a message', () => {
     await expect(handler(sqsEvent([envelope]).Records)).rejects.toThrow('EventBridge Pipes')
   })
 
-  it('fails an unknown type by default, and ignores or handles it with `onUnknown`', async () => {
+  it("fails an unknown type by default, ignores it with `onUnknown`, and handles it with '*'", async () => {
     const body = detailWith({ eventType: 'OrderShipped' })
     const strict = setUp()
     expect(await strict.handler(sqsEvent([body]))).toEqual(failures(0))
@@ -111,8 +112,10 @@ describe('reading a message', () => {
     const ignoring = setUp({ onUnknown: 'ignore' })
     expect(await ignoring.handler(sqsEvent([body]))).toEqual(failures())
     expect(ignoring.handled).toEqual([])
-    const seen: ConsumedEvent[] = []
-    const withHandler = createConsumer({ name: 'c', events: [], onUnknown: (event) => seen.push(event) })
+    const seen: EventWithoutOrder[] = []
+    const withHandler = createConsumer(defineConsumer('Audit', { allEvents: true, effects: 'repeatable' }), {
+      '*': (event) => seen.push(event),
+    })
     expect(await withHandler(sqsEvent([body]))).toEqual(failures())
     expect(seen).toMatchObject([{ eventType: 'OrderShipped', data: body.data, context: {} }])
   })
@@ -131,12 +134,11 @@ describe('a consumer handles the event', () => {
   const parsed = { Records: batch().Records.map((record) => ({ ...record, body: JSON.parse(record.body) })) }
 
   it.each([
-    ['without a name, when it has no inbox', undefined, batch(), undefined],
-    ['when a middleware has parsed the body', 'c', parsed, undefined],
-    ['with `{}` as the context', 'c', batch(), {}],
-  ])('%s', async (_, name, event, context) => {
+    ['when a middleware has parsed the body', parsed, undefined],
+    ['with `{}` as the context', batch(), {}],
+  ])('%s', async (_, event, context) => {
     const handle = vi.fn()
-    const handler = createConsumer({ name, events: [on(orderPaid, () => handle())] })
+    const handler = createConsumer(mail, { OrderPaid: handle })
     expect(await handler(event, context as never)).toEqual({ batchItemFailures: [] })
     expect(handle).toHaveBeenCalledOnce()
   })
@@ -163,10 +165,10 @@ describe('schema versions', () => {
     const older = {
       ...eventBridgeEvent(orderCancelled.create({ aggregateId: 'o', data: { reason: 'r' } })).detail,
     }
-    const laterCancelled = createConsumer({
-      name: 'c',
-      events: [on({ ...orderCancelled, version: 2 }, () => undefined)],
-    })
+    const laterCancelled = createConsumer(
+      defineConsumer('Later', { events: [{ ...orderCancelled, version: 2 }], effects: 'repeatable' }),
+      { OrderCancelled: () => undefined },
+    )
     expect(await handler(sqsEvent([newer]))).toEqual(failures(0))
     expect(await laterCancelled(sqsEvent([older]))).toEqual(failures(0))
     expect(output().match(/UNSUPPORTED_VERSION/g)).toHaveLength(2)
@@ -175,7 +177,7 @@ describe('schema versions', () => {
 
 describe('handling a batch', () => {
   const events = ['a', 'b', 'c', 'd'].map((id) => payment(id))
-  const failsAtB = ({ aggregateId }: ConsumedEvent) => aggregateId === 'b'
+  const failsAtB = ({ aggregateId }: EventWithoutOrder) => aggregateId === 'b'
 
   it('reports only the message that failed', async () => {
     const { handled, handler } = setUp({}, failsAtB)
@@ -206,11 +208,8 @@ describe('handling a batch', () => {
 
   it('responds before the timeout if a handler hangs, and does not fail the finished messages', async () => {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-    const handler = createConsumer({
-      name: 'c',
-      events: [
-        on(orderPaid, ({ aggregateId }) => (aggregateId === 'b' ? new Promise(() => undefined) : undefined)),
-      ],
+    const handler = createConsumer(mail, {
+      OrderPaid: ({ aggregateId }) => (aggregateId === 'b' ? new Promise(() => undefined) : undefined),
     })
     const response = handler(sqsEvent([...events, payment('b')].map((event) => eventBridgeEvent(event))), {
       getRemainingTimeInMillis: () => 10_000,
@@ -235,17 +234,14 @@ describe('handling a batch', () => {
     const others = [2, 1].map((version) => payment('b', version))
     const running = new Map<string, number>()
     const handled: string[] = []
-    const handler = createConsumer({
-      name: 'c',
-      events: [
-        on(orderPaid, async ({ aggregateId, aggregateVersion }) => {
-          running.set(aggregateId, (running.get(aggregateId) ?? 0) + 1)
-          expect(running.get(aggregateId)).toBe(1)
-          await new Promise(setImmediate)
-          running.set(aggregateId, 0)
-          handled.push(`${aggregateId}${aggregateVersion}`)
-        }),
-      ],
+    const handler = createConsumer(mail, {
+      OrderPaid: async ({ aggregateId, aggregateVersion }) => {
+        running.set(aggregateId, (running.get(aggregateId) ?? 0) + 1)
+        expect(running.get(aggregateId)).toBe(1)
+        await new Promise(setImmediate)
+        running.set(aggregateId, 0)
+        handled.push(`${aggregateId}${aggregateVersion}`)
+      },
     })
     const bodies = [...history, ...others].map((event) => eventBridgeEvent(event))
     expect(await handler(sqsEvent(bodies))).toEqual(failures())
@@ -281,7 +277,9 @@ describe('failures', () => {
     })
     const made = shares.create({ aggregateId: 'a', data: { shares: { 'SECRET@example.com': 1 } } })
     const { metadata } = eventBridgeEvent(made).detail
-    const handler = createConsumer({ name: 'c', events: [on(shares, () => undefined)] })
+    const handler = createConsumer(defineConsumer('Shares', { events: [shares], effects: 'repeatable' }), {
+      Shared: () => undefined,
+    })
     const body = { metadata, data: { shares: { 'SECRET@example.com': 'x' } } }
     expect(await handler(sqsEvent([body]))).toEqual(failures(0))
     expect(output()).toContain('INVALID_EVENT')
@@ -289,34 +287,24 @@ describe('failures', () => {
   })
 
   it('logs a rejected `onError` without its message, and still responds', async () => {
-    const handler = createConsumer({
-      name: 'c',
-      onError: async () => {
-        throw new Error('SECRET')
-      },
-      events: [on(orderPaid, () => Promise.reject(new Error('no')))],
-    })
+    const { handler } = setUp({ onError: () => Promise.reject(new Error('SECRET')) }, () => true)
     expect(await handler(sqsEvent([eventBridgeEvent(payment('a'))]))).toEqual(failures(0))
     await Promise.resolve()
     expect(output()).toContain("The consumer's `onError` threw an error")
     expect(output()).not.toContain('SECRET')
   })
 
-  it("logs only the error's name, and passes the error to `onError`", async () => {
+  it("logs only the error's name with `logErrorMessages: false`, and passes the error to `onError`", async () => {
     const reported: unknown[] = []
-    const onError = (error: unknown, event: ConsumedEvent | undefined) => {
+    const onError = (error: unknown, event: EventWithoutOrder | undefined) => {
       reported.push([error, event?.aggregateId])
       throw new Error('and this one throws, too')
     }
-    const failing = createConsumer({
-      name: 'c',
-      onError,
-      events: [
-        on(orderPaid, () => {
-          throw new RangeError('SECRET 4711')
-        }),
-      ],
-    })
+    const failing = createConsumer(
+      mail,
+      { OrderPaid: () => Promise.reject(new RangeError('SECRET 4711')) },
+      { onError, logErrorMessages: false },
+    )
     const batch = sqsEvent([eventBridgeEvent(payment('a')), 'x'])
     expect(await failing(batch)).toEqual(failures(0, 1))
     expect(reported).toEqual(

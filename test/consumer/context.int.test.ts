@@ -1,6 +1,6 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { createConsumer } from '../../lib/consumer/create-consumer.js'
-import { on } from '../../lib/consumer/message/subscription.js'
+import { defineConsumer } from '../../lib/consumer/setup/define-consumer.js'
 import { hmacContextSigner } from '../../lib/event/context.js'
 import type { OutboxEvent } from '../../lib/event/event-types.js'
 import { Outbox } from '../../lib/outbox/outbox.js'
@@ -9,6 +9,7 @@ import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { orderCancelled, orderPaid, payment } from '../support/events.js'
 import { setUpOrderConsumer } from '../support/order-consumer.js'
 import { capturedOutput } from '../support/output.js'
+import { mail, stubInboxVariables } from './set-up.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
@@ -37,7 +38,7 @@ describe('an event that a handler publishes', () => {
         )
       })
     }
-    const handler = createConsumer({ name: 'c', events: [on(orderPaid, publish)] })
+    const handler = createConsumer(mail, { OrderPaid: publish })
     const consumed = paidBy({ tenant: 'a', other: 'x' })
     await handler(sqsEvent([eventBridgeEvent(consumed)]))
     expect(events.map(({ metadata }) => metadata)).toMatchObject([
@@ -51,12 +52,7 @@ describe('an event that a handler publishes', () => {
   it('commits once with the effect if it is published with `tx`, and inherits the IDs', async () => {
     const table = await engine.table()
     const outbox = new Outbox({ tableName: table.tableName, source: 'shop', client: table.client })
-    const { tableName, client } = table
-    const setup = setUpOrderConsumer(
-      table,
-      { inbox: { effects: 'transaction', tableName, client, outbox } },
-      (_, tx) => tx.publish(cancelled()),
-    )
+    const setup = setUpOrderConsumer(table, { outbox }, (_, tx) => tx.publish(cancelled()))
     const consumed = payment('o-1', 1)
     for (const _ of [1, 2]) await setup.handler(sqsEvent([eventBridgeEvent(consumed)]))
     const rows = await setup.items('OUTBOX#')
@@ -82,20 +78,15 @@ describe('passing on the context of a consumed event', () => {
     const written = recordOutbox({ contextSigner })
     await written.outbox.transact((tx) => tx.publish(paidBy({ tenant: 'a' })))
     const { metadata, data } = written.events[0] ?? {}
-    const handler = createConsumer({
-      name: 'c',
-      events: [on(orderPaid, publish)],
-      ...(isVerified ? { contextSigner } : {}),
-    })
+    const handler = createConsumer(mail, { OrderPaid: publish }, isVerified ? { contextSigner } : {})
     await handler(sqsEvent([{ metadata, data }]))
     expect(events[0]?.metadata['context']).toEqual(isVerified ? { tenant: 'a' } : undefined)
   })
 
   it('drops a value of more than 256 characters', async () => {
     const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
-    const handler = createConsumer({
-      name: 'c',
-      events: [on(orderPaid, () => outbox.transact((tx) => tx.publish(cancelled())))],
+    const handler = createConsumer(mail, {
+      OrderPaid: () => outbox.transact((tx) => tx.publish(cancelled())),
     })
     const { metadata, data } = eventBridgeEvent(paidBy({})).detail as { metadata: object; data: unknown }
     await handler(sqsEvent([{ metadata: { ...metadata, context: { tenant: 'x'.repeat(257) } }, data }]))
@@ -143,11 +134,11 @@ describe('context signatures', () => {
     const detail = await written()
     change(detail)
     const contextSigner = hmacContextSigner(OTHER, KEY)
-    const handler = createConsumer({
-      name: 'c',
-      contextSigner,
-      events: [on(orderPaid, ({ context }) => void seen.push(context))],
-    })
+    const handler = createConsumer(
+      mail,
+      { OrderPaid: ({ context }) => void seen.push(context) },
+      { contextSigner },
+    )
     const { batchItemFailures } = await handler(sqsEvent([detail]))
     expect([batchItemFailures.length, seen.length]).toEqual(isAccepted ? [0, 1] : [1, 0])
     if (!isAccepted) expect(output()).toContain('metadata.contextSignature')
@@ -168,20 +159,22 @@ describe('context signatures', () => {
 
   it('does not let a forged event of an unknown type mark the real event as handled', async () => {
     const table = await engine.table()
-    const { tableName, client } = table
-    const setup = setUpOrderConsumer(table, {
-      allEventsOf: 'Order',
-      contextSigner: hmacContextSigner(KEY),
-      inbox: { effects: 'transaction', tableName, client },
-    })
+    stubInboxVariables(table)
+    const OrderPaid = vi.fn()
+    // The inbox records the events of the handler '*' too.
+    const handler = createConsumer(
+      defineConsumer('Audit', { events: [orderPaid], allEventsOf: 'Order', effects: 'transaction' }),
+      { OrderPaid, '*': () => undefined },
+      { client: table.client, contextSigner: hmacContextSigner(KEY) },
+    )
     const detail = await written()
     const forged = {
       ...detail,
       metadata: { ...detail.metadata, eventType: 'OrderMoved', contextSignature: 'x' },
     }
-    await setup.handler(sqsEvent([forged]))
-    expect(await setup.handler(sqsEvent([detail]))).toEqual({ batchItemFailures: [] })
-    expect(await setup.payments('o-1')).toBe(1)
+    await handler(sqsEvent([forged]))
+    expect(await handler(sqsEvent([detail]))).toEqual({ batchItemFailures: [] })
+    expect(OrderPaid).toHaveBeenCalledOnce()
   })
 
   it('refuses a signing key that is short or missing', () => {

@@ -4,7 +4,8 @@ import type { OutboxEvent } from 'serverless-outbox'
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
-import { type ConsumerCloudSetup, type ConsumerKind, happened, setUpConsumerCloud } from './set-up-cloud.js'
+import type { ConsumerKind } from './history-consumers.js'
+import { type ConsumerCloudSetup, happened, setUpConsumerCloud } from './set-up-cloud.js'
 
 // These tests run the real template, from the writer's transaction to the consumer's inbox.
 
@@ -79,9 +80,9 @@ it('100 concurrent deliveries of one event have one effect', async () => {
 
 it('an event that always fails becomes a dead letter, and the others of its transaction take effect', async () => {
   const kinds = ['Standard', 'Fifo'] as const
-  const setup = await setUpConsumerCloud(kinds)
+  const setup = await setUpConsumerCloud(kinds, { retry: { giveUpAfter: Duration.minutes(2) } })
   await setup.publish(happened('a', 1), happened('b', 1, 'fails'), happened('c', 1))
-  await setup.cloud.clock.advance('45m')
+  await setup.cloud.clock.advance('3m')
   for (const kind of kinds) {
     const histories = await Promise.all(['a', 'b', 'c'].map((id) => setup.history(kind, id)))
     expect(histories, kind).toEqual([['1 first'], [], ['1 first']])
@@ -97,7 +98,7 @@ it("an event in the undelivered queue is handled after it is moved to the consum
   expect(await setup.history('Standard', 'a')).toEqual(['1 first'])
 })
 
-describe('with `hold`, an early event', () => {
+describe('in an ordered consumer, an early event', () => {
   const setUp = () => setUpConsumerCloud(['Holding'], { hold: { deadline: Duration.minutes(4) } })
 
   it('waits for the missing events, and is then handled in order', async () => {

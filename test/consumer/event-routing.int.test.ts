@@ -6,11 +6,13 @@ import { ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { App, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { type ConsumerProps, OutboxConsumer } from 'serverless-outbox/cdk'
+import { defineConsumer } from 'serverless-outbox'
+import { type DefinedConsumerProps, OutboxConsumer } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
 import { REPLAY_MARK } from '../../lib/store/layout.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { orderPaid } from '../support/events.js'
 
 const SOURCE = 'orders'
 const MARK = 'received '
@@ -39,8 +41,13 @@ interface PublishedEvent {
   readonly resources?: readonly string[]
 }
 
+interface Consumer extends Pick<DefinedConsumerProps, 'replays' | 'filter' | 'fifo'> {
+  /** @default - only `OrderPaid` */
+  readonly allEventsOf?: string
+}
+
 /** Deploys a bus with consumers that log their messages. The cloud stops after the test. */
-async function setUp(consumers: Readonly<Record<string, Omit<ConsumerProps, 'handler'>>>): Promise<Setup> {
+async function setUp(consumers: Readonly<Record<string, Consumer>>): Promise<Setup> {
   const directory = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
   onTestFinished(() => rm(directory, { recursive: true }))
   const code = join(directory, 'handler')
@@ -50,17 +57,20 @@ async function setUp(consumers: Readonly<Record<string, Omit<ConsumerProps, 'han
   const app = new App({ outdir: join(directory, 'out'), context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const eventBus = new EventBus(stack, 'Bus', { eventBusName: 'company' })
-  for (const [id, props] of Object.entries(consumers)) {
+  for (const [id, { allEventsOf, ...props }] of Object.entries(consumers)) {
     const handler = new LambdaFunction(stack, `${id}Handler`, {
       runtime: Runtime.NODEJS_24_X,
       handler: 'index.handler',
       code: Code.fromAsset(code),
     })
-    // The compiler cannot follow `Omit` on a union of intersections.
-    const all = { ...props, handler, eventBus, source: SOURCE } as ConstructorParameters<
-      typeof OutboxConsumer
-    >[2]
-    new OutboxConsumer(stack, id, all)
+    const definition = defineConsumer(id, { events: [orderPaid], allEventsOf, effects: 'repeatable' })
+    new OutboxConsumer(stack, id, definition, {
+      ...props,
+      handler,
+      eventBus,
+      source: SOURCE,
+      monitoring: false,
+    })
   }
   app.synth()
 
@@ -103,9 +113,9 @@ const eventIds = (messages: readonly { readonly body: string }[]): unknown[] =>
 
 it('each consumer receives only the events that match its filter, and replays only with `replays: true`', async () => {
   const { publish, received } = await setUp({
-    Named: { events: ['OrderPaid'] },
+    Named: {},
     Everything: { allEventsOf: 'Order', replays: true },
-    Large: { events: ['OrderPaid'], filter: { data: { cents: [{ numeric: ['>', 100] }] } } },
+    Large: { filter: { data: { cents: [{ numeric: ['>', 100] }] } } },
   })
 
   await publish(
@@ -121,7 +131,7 @@ it('each consumer receives only the events that match its filter, and replays on
 })
 
 it('a FIFO queue drops a duplicate, and groups messages by aggregate', async () => {
-  const { publish, received } = await setUp({ Ordered: { events: ['OrderPaid'], fifo: true } })
+  const { publish, received } = await setUp({ Ordered: { fifo: true } })
   const first = { type: 'OrderPaid', detail: detailOf('1', 'a') }
 
   await publish(first)
@@ -142,7 +152,7 @@ it('a FIFO queue drops a duplicate, and groups messages by aggregate', async () 
 
 it('an event without an aggregate goes to the undelivered queue of a FIFO consumer', async () => {
   const { cloud, publish, received } = await setUp({
-    Ordered: { events: ['OrderPaid'], fifo: true },
+    Ordered: { fifo: true },
   })
   const detail = '{"metadata":{"eventId":"1"},"data":{}}'
 

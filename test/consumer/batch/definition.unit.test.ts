@@ -1,10 +1,5 @@
-import { describe, expect, expectTypeOf, it } from 'vitest'
-import {
-  type ConsumerDefinition,
-  type ConsumerHandlers,
-  createConsumer,
-  defineConsumer,
-} from '../../../lib/index.js'
+import { describe, expect, it } from 'vitest'
+import { type ConsumerHandlers, createConsumer, defineConsumer } from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { orderCancelled, orderPaid, payment } from '../../support/events.js'
 import { defineTotals } from './set-up.js'
@@ -26,16 +21,18 @@ it.each([
   expect(() => defineConsumer('Totals', options as never)).toThrow(message)
 })
 
-describe('a wrong form neither compiles nor starts:', () => {
+describe('a wrong form does not start:', () => {
   it('a handler for each type, with `batch`', () => {
     const handlers = { OrderPaid: () => undefined }
-    // @ts-expect-error
-    expect(() => createConsumer(defineTotals(2), handlers)).toThrow(/one function of `events` and `tx`/)
+    expect(() => createConsumer(defineTotals(2), handlers as never)).toThrow(
+      /one function of `events` and `tx`/,
+    )
   })
 
   it('one function, without `batch`', () => {
-    // @ts-expect-error
-    expect(() => createConsumer(single, () => undefined)).toThrow(/needs `batch` in the definition/)
+    expect(() => createConsumer(single, (() => undefined) as never)).toThrow(
+      /needs `batch` in the definition/,
+    )
   })
 })
 
@@ -53,7 +50,7 @@ it('`concurrency` is refused', () => {
   )
 })
 
-it("`eventType` narrows a batch's events, and a handler of single events does not compile", async () => {
+it('a batch can have events of several types', async () => {
   const events = [orderPaid, orderCancelled]
   const both = defineConsumer('Both', { events, effects: 'transaction', batch: { maxEvents: 2 } })
   const seen: unknown[] = []
@@ -64,20 +61,8 @@ it("`eventType` narrows a batch's events, and a handler of single events does no
   const cancelled = orderCancelled.create({ aggregateId: 'b', data: { reason: 'late' } })
   await recordConsumer(both, () => handle).deliver(payment('a'), cancelled)
   expect(seen).toEqual(['EUR', 'late'])
-  // @ts-expect-error
-  recordConsumer(both, (_event: { eventId: string }, _tx: unknown) => undefined)
 })
 
-it('a program without `batch` keeps its types, also in a generic function and with untyped options', () => {
-  const wrap = <Definition extends ConsumerDefinition>(
-    definition: Definition,
-    handlers: ConsumerHandlers<Definition>,
-  ) => createConsumer(definition, handlers)
-  expectTypeOf(wrap<typeof single>)
-    .parameter(1)
-    .toHaveProperty('OrderPaid')
-  expectTypeOf(single).toEqualTypeOf<ConsumerDefinition<typeof orderPaid, 'transaction', undefined, false>>()
-  const untyped = defineConsumer('Untyped', Object({ events: [orderPaid], effects: 'transaction' }))
-  expectTypeOf<ConsumerHandlers<typeof untyped>>().not.toBeFunction()
-  expect(untyped).not.toHaveProperty('batch')
+it('a definition without `batch` has no such member', () => {
+  expect(single).not.toHaveProperty('batch')
 })

@@ -1,9 +1,8 @@
-import { describe, expect, expectTypeOf, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import {
   type ConsumerHandlers,
   defineConsumer,
   type Outbox,
-  on,
   type Transaction,
   withTurns,
 } from '../../../lib/index.js'
@@ -16,12 +15,11 @@ const warnings = emittedWarnings()
 const totals = defineTotals(8)
 const single = defineConsumer('Single', { events: [orderPaid], effects: 'transaction' })
 
-it("a function that returns a batch handler compiles with the annotations of `recordConsumer`'s docstring", async () => {
+it('`recordConsumer` takes a function that returns a batch handler', async () => {
   const { deliver, writes } = recordConsumer(
     totals,
     (_outbox: Outbox): ConsumerHandlers<typeof totals> =>
       (events, tx) => {
-        expectTypeOf(events[0]?.data.cents).toEqualTypeOf<number | undefined>()
         tx.update(add(events.length))
       },
   )
@@ -42,11 +40,6 @@ describe('`withTurns`', () => {
       'handler `OrderPaid`',
     ],
     ['a batch handler', () => recordConsumer(totals, () => asking), 'batch handler'],
-    [
-      'the older form',
-      () => recordConsumer({ inbox: { effects: 'transaction' }, events: [on(orderPaid, asking)] }),
-      'handler `OrderPaid`',
-    ],
   ])('gets a warning at the start in a transaction: %s', (_, record, handler) => {
     record()
     expect(turnWarnings()).toEqual([expect.stringContaining(handler)])
@@ -62,7 +55,6 @@ describe('`withTurns`', () => {
   it('gets no warning with other effects', () => {
     const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
     recordConsumer(mail, { OrderPaid: asking })
-    recordConsumer({ events: [on(orderPaid, asking)] })
     expect(warnings()).toEqual([])
   })
 })

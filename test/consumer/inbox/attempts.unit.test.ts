@@ -5,7 +5,6 @@ import {
   defineConsumer,
   defineEvent,
   OutboxError,
-  on,
   type Transaction,
 } from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
@@ -94,14 +93,8 @@ describe('`attempts` in recordConsumer', () => {
   const lost = new OutboxError('CONDITION_FAILED', 'Lost the race')
   const write = (_: unknown, tx: Transaction) => tx.update(add('total'))
 
-  it.each([
-    ['a definition', () => recordConsumer(totals, { OrderPaid: write }, options)],
-    [
-      'the older form',
-      () => recordConsumer({ ...options, inbox: { effects: 'transaction' }, events: [on(orderPaid, write)] }),
-    ],
-  ])('runs the handler again after a failed condition or a conflict, with %s', async (_, record) => {
-    const { deliver, failNext, writes, retries } = record()
+  it('runs the handler again after a failed condition or a conflict', async () => {
+    const { deliver, failNext, writes, retries } = recordConsumer(totals, { OrderPaid: write }, options)
     failNext(lost)
     failNext(new OutboxError('CONFLICT', 'Busy'))
     await deliver(payment('a'))
@@ -183,11 +176,11 @@ describe('`attempts` in recordConsumer', () => {
 })
 
 it('without `attempts`, a run that follows a race for the position gets the data as it arrived', async () => {
-  const { deliver, failNext, writes } = recordConsumer({
-    clock: new FakeClock(),
-    inbox: { effects: 'transaction' },
-    events: [on(anythingGoes, ({ data }, tx) => tx.update(add(data.lines.pop())))],
-  })
+  const { deliver, failNext, writes } = recordConsumer(
+    defineConsumer('Lines', { events: [anythingGoes], effects: 'transaction', order: 'report' }),
+    { AnythingGoes: ({ data }, tx) => tx.update(add(data.lines.pop())) },
+    { clock: new FakeClock() },
+  )
   failNext(new OutboxError('CONDITION_FAILED', 'The position has moved', { action: 1 }))
   await deliver(
     anythingGoes.create({ aggregateId: 'a', aggregateVersion: 1, data: { lines: ['first', 'last'] } }),

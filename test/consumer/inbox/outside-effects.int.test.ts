@@ -1,19 +1,19 @@
 import { IdempotencyAlreadyInProgressError } from '@aws-lambda-powertools/idempotency'
 import { type DynamoDBDocumentClient, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { createConsumer } from '../../../lib/consumer/create-consumer.js'
-import { type ConsumedEvent, on } from '../../../lib/consumer/message/subscription.js'
+import { createConsumer, defineConsumer, type EventWithoutOrder } from '../../../lib/index.js'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { eventBridgeEvent, sqsEvent } from '../../../lib/testing/index.js'
 import { LAYOUTS, type Layout, useDynamoDbEngine } from '../../support/dynamodb-engine.js'
 import { orderPaid, payment } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
-import { failures } from '../set-up.js'
+import { failures, stubInboxVariables } from '../set-up.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
 const nothingFailed = failures()
 const failed = failures(0)
+const mailer = defineConsumer('mailer', { events: [orderPaid], effects: 'outside' })
 const MINUTE = 60_000
 const context = { getRemainingTimeInMillis: () => MINUTE }
 
@@ -26,23 +26,23 @@ afterEach(() => {
 
 /** Creates a consumer that sends mails, with a new table for its inbox. `act` runs before each mail. */
 async function setUp(
-  act: (event: ConsumedEvent) => unknown = () => undefined,
+  act: (event: EventWithoutOrder) => unknown = () => undefined,
   layout: Layout = LAYOUTS['default keys'],
 ) {
   const { client: documents, tableName, keys, ttlAttribute } = await engine.table(layout)
   const sent: string[] = []
   const onError = vi.fn()
-  const handler = createConsumer({
-    name: 'mailer',
-    onError,
-    inbox: { effects: 'outside', tableName, keys, ttlAttribute, ttlSeconds: 100, client: documents },
-    events: [
-      on(orderPaid, async (event) => {
-        await act(event)
-        sent.push(event.eventId)
-      }),
-    ],
-  })
+  stubInboxVariables({ tableName, keys, ttlAttribute })
+  vi.stubEnv('OUTBOX_INBOX_TTL_SECONDS', '100')
+  const OrderPaid = async (event: EventWithoutOrder) => {
+    await act(event)
+    sent.push(event.eventId)
+  }
+  const handler = createConsumer(
+    mailer,
+    { OrderPaid },
+    { onError, client: documents, logErrorMessages: false },
+  )
   const stored = async () => (await documents.send(new ScanCommand({ TableName: tableName }))).Items
   return { handler, onError, sent, stored, documents }
 }
@@ -106,7 +106,6 @@ it('a duplicate that is in progress elsewhere comes again, and is not logged as 
   expect(output()).not.toMatch(/"ERROR"|"failed"/)
 })
 
-// Without `retry`, the alarm `consumer-stalled` takes that metric as the sign that the function runs.
 it('a duplicate that is in progress elsewhere reaches `onError` and the metric of failed messages', async () => {
   const event = eventBridgeEvent(payment('a'))
   const { handler, onError } = await setUp(() => handler(sqsEvent([event]), context))

@@ -6,10 +6,11 @@ import { payment } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { canceled } from '../../support/mocked-outbox.js'
 import { setUpOrderConsumer } from '../../support/order-consumer.js'
-import { capturedOutput } from '../../support/output.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
 import { eventBatch, failures } from '../set-up.js'
 
 capturedOutput()
+emittedWarnings()
 const engine = useDynamoDbEngine()
 const nothingFailed = failures()
 const failed = failures(0)

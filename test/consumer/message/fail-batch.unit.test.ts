@@ -3,21 +3,23 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
-  type ConsumedEvent,
+  type ConsumerDefinition,
+  type ConsumerHandlerOptions,
   createConsumer,
-  on,
+  defineConsumer,
+  type EventWithoutOrder,
   PermanentError,
-  type PlainConsumerOptions,
 } from '../../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../../lib/testing/index.js'
 import { orderPaid, payment } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { rawClient } from '../../support/mocked-outbox.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
-import { capturedOutput } from '../../support/output.js'
-import { receivedBatch, stubRetryVariables } from '../set-up.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
+import { mail, receivedBatch, stubHoldVariables, stubInboxVariables, stubRetryVariables } from '../set-up.js'
 
 const output = capturedOutput()
+emittedWarnings()
 const sqs = setUpSqs(mockClient(SQSClient))
 const QUEUE_ARN = 'arn:aws:sqs:us-east-1:111122223333:queue'
 const failedInvocation = { code: 'INVALID_CONFIGURATION', details: { path: 'reportBatchItemFailures' } }
@@ -27,18 +29,38 @@ beforeEach(() => {
   vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
 })
 
-function handle({ aggregateId }: ConsumedEvent): void {
+function OrderPaid({ aggregateId }: EventWithoutOrder): void {
   if (aggregateId === 'bad') throw new Error('No')
   if (aggregateId === 'hopeless') throw new PermanentError('Declined')
 }
-const events = [on(orderPaid, handle)]
 
-const withoutInbox = (options: Partial<PlainConsumerOptions> = {}) => createConsumer({ events, ...options })
+const events = [orderPaid]
+const shipping = defineConsumer('Shipping', { events, effects: 'transaction' })
+const ordered = defineConsumer('Shipping', { events, effects: 'transaction', order: 'fromFirst' })
 
-function withInbox() {
+const withoutInbox = (options?: ConsumerHandlerOptions<'repeatable'>) =>
+  createConsumer(mail, { OrderPaid }, options)
+
+function withInbox(definition: typeof shipping | typeof ordered = shipping) {
   const client = DynamoDBDocumentClient.from(rawClient())
   mockClient(client).resolves({})
-  return createConsumer({ name: 'c', events, inbox: { effects: 'transaction', tableName: 'inbox', client } })
+  stubInboxVariables({ tableName: 'inbox' })
+  return createConsumer(definition, { OrderPaid }, { client })
+}
+
+/** Sets the variables of the construct, which has mapped the queue `queue`. */
+function stubConstruct({ name, effects }: ConsumerDefinition): void {
+  vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
+  vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', name)
+  if (effects !== 'repeatable') vi.stubEnv('OUTBOX_INBOX_EFFECTS', effects)
+}
+
+/** Sets the variables of `addConsumer` with a mapping of the user's. */
+function stubOwnMapping(definition: ConsumerDefinition, queueName = 'queue'): void {
+  stubConstruct(definition)
+  stubRetryVariables(queueName)
+  vi.stubEnv('OUTBOX_CONSUMER_QUEUE_ARN', process.env['OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN'])
+  vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', undefined)
 }
 
 function batchOf(ids: readonly string[], options?: Parameters<typeof sqsEvent>[1]) {
@@ -69,10 +91,13 @@ describe('with an inbox, if the mapping may ignore partial responses', () => {
   it('an inbox for outside effects counts too', async () => {
     const client = rawClient()
     mockClient(client).resolves({})
-    const inbox = { effects: 'outside', tableName: 'inbox', client } as const
-    await expect(createConsumer({ name: 'c', events, inbox })(batchOf(['a', 'bad']))).rejects.toMatchObject(
-      failedInvocation,
+    stubInboxVariables({ tableName: 'inbox' })
+    const handler = createConsumer(
+      defineConsumer('Mail', { events, effects: 'outside' }),
+      { OrderPaid },
+      { client },
     )
+    await expect(handler(batchOf(['a', 'bad']))).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual(['a'])
   })
 
@@ -91,16 +116,9 @@ describe('with an inbox, if the mapping may ignore partial responses', () => {
   })
 
   it('a held event stays in the queue', async () => {
-    const client = DynamoDBDocumentClient.from(rawClient())
-    mockClient(client).resolves({})
-    const urls = { queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
-    const handler = createConsumer({
-      name: 'c',
-      events: [on(orderPaid, () => undefined)],
-      allEventsOf: 'Order',
-      inbox: { effects: 'transaction', tableName: 'inbox', client },
-      hold: { start: 'first', ...urls, deadlineSeconds: 900, retrySeconds: 10 },
-    })
+    stubHoldVariables(900, 10)
+    stubOwnMapping(ordered)
+    const handler = withInbox(ordered)
     const batch = sqsEvent([payment('on-time', 1), payment('early', 2)].map((e) => eventBridgeEvent(e)))
     await expect(handler(batch)).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual([batch.Records[0]?.receiptHandle])
@@ -133,20 +151,13 @@ describe('with an inbox, if the mapping may ignore partial responses', () => {
   })
 
   it('the consumer throws for a second queue that the construct did not map', async () => {
-    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
+    stubConstruct(shipping)
     const batch = batchOf(['a', 'bad'], { queueName: 'second' })
     await expect(withInbox()(batch)).rejects.toMatchObject(failedInvocation)
   })
 })
 
 describe('without an inbox, if the mapping may ignore partial responses', () => {
-  /** `addConsumer` with `retry`, and a mapping of the user's. */
-  function stubOwnMapping(queueName: string): void {
-    stubRetryVariables(queueName)
-    vi.stubEnv('OUTBOX_CONSUMER_QUEUE_ARN', process.env['OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN'])
-    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', undefined)
-  }
-
   it('the consumer throws and deletes nothing, because its caller may not have saved the work yet', async () => {
     await expect(withoutInbox()(batchOf(['a', 'bad', 'b']))).rejects.toMatchObject({
       ...failedInvocation,
@@ -155,16 +166,16 @@ describe('without an inbox, if the mapping may ignore partial responses', () => 
     expect(sqs.calls()).toEqual([])
   })
 
-  it('`retry` deletes nothing of a FIFO group at a later try either', async () => {
-    stubOwnMapping('queue.fifo')
+  it('the consumer deletes nothing of a FIFO group at a later try either', async () => {
+    stubOwnMapping(mail, 'queue.fifo')
     const bodies = ['a', 'b', 'bad'].map((id) => eventBridgeEvent(payment(id)))
     const batch = receivedBatch(bodies, { attempt: 2, queueName: 'queue.fifo' })
     await expect(withoutInbox({ clock: new FakeClock() })(batch)).rejects.toMatchObject(failedInvocation)
     expect(deleted()).toEqual([])
   })
 
-  it('a message that `retry` has sent to the dead-letter queue is deleted, so it is not sent there again', async () => {
-    stubOwnMapping('queue')
+  it('a message that the consumer has sent to the dead-letter queue is deleted, so it is not sent there again', async () => {
+    stubOwnMapping(mail)
     const bodies = ['a', 'hopeless', 'bad'].map((id) => eventBridgeEvent(payment(id)))
     await expect(withoutInbox({ clock: new FakeClock() })(receivedBatch(bodies))).rejects.toMatchObject(
       failedInvocation,
@@ -177,7 +188,7 @@ describe('the consumer only returns `batchItemFailures`', () => {
   afterEach(() => expect(sqs.calls()).toEqual([]))
 
   it("for the construct's queue", async () => {
-    vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', QUEUE_ARN)
+    stubConstruct(mail)
     expect(await withoutInbox()(batchOf(['a', 'bad']))).toEqual(secondFailed)
   })
 

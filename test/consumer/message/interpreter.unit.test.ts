@@ -1,6 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
-import { type ConsumedEvent, defineConsumer, defineEvent, on } from '../../../lib/index.js'
+import type { ConsumedDefinition } from '../../../lib/event/event-types.js'
+import {
+  type ConsumedEvent,
+  defineConsumer,
+  defineEvent,
+  type EventWithoutOrder,
+} from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { emittedWarnings } from '../../support/output.js'
 import { failures } from '../set-up.js'
@@ -19,31 +25,26 @@ describe('a body that a middleware has parsed', () => {
     ;(data as typeof input.data).amounts.push(500)
     return data
   }
-  const changeData = ({ data }: ConsumedEvent) => change(data)
+  const changeData = ({ data }: EventWithoutOrder) => change(data)
+  const audit = defineConsumer('Audit', { allEvents: true, effects: 'repeatable' })
+  const record = (event: ConsumedDefinition<'Paid'>, Paid: (event: EventWithoutOrder) => unknown) =>
+    recordConsumer(defineConsumer('Books', { events: [event], effects: 'repeatable' }), { Paid })
 
   // The consumer writes this body to a held event's copy, or to the dead-letter queue.
   it.each([
-    [
-      '`upcast`',
-      paid,
-      { events: [on(defineEvent('Paid', { ...ORDER, version: 2, upcast: change }), () => {})] },
-    ],
-    ['the handler of other types', paid, { events: [], onUnknown: changeData }],
-    [
-      'a handler, in a list that the writer has transformed',
-      extended,
-      { events: [on(extended, changeData)] },
-    ],
+    ['`upcast`', paid, () => record(defineEvent('Paid', { ...ORDER, version: 2, upcast: change }), () => {})],
+    ['the handler of other types', paid, () => recordConsumer(audit, { '*': changeData })],
+    ['a handler, in a list that the writer has transformed', extended, () => record(extended, changeData)],
     [
       'a handler, in the context',
       paid,
-      { events: [on(paid, ({ context }) => Object.assign(context, { tenant: 'b' }))] },
+      () => record(paid, ({ context }) => Object.assign(context, { tenant: 'b' })),
     ],
-  ])('is not changed by %s', async (_, written, options) => {
+  ])('is not changed by %s', async (_, written, setUp) => {
     const sent = eventBridgeEvent(written.create(input))
     const body = structuredClone(sent)
     const Records = sqsEvent([sent]).Records.map((record) => ({ ...record, body }))
-    expect(await recordConsumer(options).handler({ Records })).toEqual(failures())
+    expect(await setUp().handler({ Records })).toEqual(failures())
     expect(body).toEqual(sent)
   })
 })
@@ -64,7 +65,6 @@ describe('a transform in the schema of a plain event', () => {
       amounts,
       consumer: recordConsumer(books, { Paid }),
       rerunning: recordConsumer(books, { Paid }, { attempts: 2 }),
-      olderForm: recordConsumer({ events: [on(paid, Paid)] }),
     }
   }
 
@@ -83,12 +83,9 @@ describe('a transform in the schema of a plain event', () => {
     await expect(consumer.deliver(real)).rejects.toThrow('Set `transforms`')
   })
 
-  it.each([
-    ["with `transforms: 'writer'`", 'consumer', { transforms: 'writer' }],
-    ['in the older form', 'olderForm', {}],
-  ] as const)('does not run %s', async (_, form, options) => {
-    const { real, amounts, ...forms } = setUp('aws.s3', options)
-    await forms[form].deliver(real)
+  it("does not run with `transforms: 'writer'`", async () => {
+    const { real, amounts, consumer } = setUp('aws.s3', { transforms: 'writer' })
+    await consumer.deliver(real)
     expect(amounts).toEqual([1999])
   })
 })

@@ -2,18 +2,17 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { Consumer } from '../../../lib/consumer/consumer.js'
 import { ConsumerReport } from '../../../lib/consumer/consumer-report.js'
 import { consumerParts } from '../../../lib/consumer/create-consumer.js'
-import { olderFormSettings } from '../../../lib/consumer/setup/older-form.js'
-import {
-  type ConsumedEvent,
-  type Delivery,
-  deliveryOf,
-  on,
-  type PlainConsumerOptions,
-} from '../../../lib/index.js'
+import { definitionSettings } from '../../../lib/consumer/setup/definition-settings.js'
+import { type ConsumedEvent, type Delivery, defineConsumer, deliveryOf } from '../../../lib/index.js'
 import { silentTelemetry } from '../../../lib/telemetry/sink.js'
-import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
+import {
+  eventBridgeEvent,
+  type RecordDefinitionOptions,
+  recordConsumer,
+  sqsEvent,
+} from '../../../lib/testing/index.js'
 import { orderPaid, payment } from '../../support/events.js'
-import { eventBatch } from '../set-up.js'
+import { eventBatch, mail } from '../set-up.js'
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] })
@@ -37,10 +36,17 @@ async function invoke(
   timeout: number,
   input: unknown,
   handle: (event: ConsumedEvent) => unknown,
-  options: Partial<PlainConsumerOptions> = {},
+  {
+    effects = 'repeatable',
+    ...options
+  }: RecordDefinitionOptions & { effects?: 'repeatable' | 'outside' } = {},
 ) {
   const context = contextOf(timeout)
-  const result = recordConsumer({ events: [on(orderPaid, handle)], ...options })
+  const result = recordConsumer(
+    defineConsumer('Mail', { events: [orderPaid], effects }),
+    { OrderPaid: handle },
+    options,
+  )
     .handler(input, context)
     .then(
       ({ batchItemFailures }) => batchItemFailures.length,
@@ -54,7 +60,7 @@ async function invoke(
 describe('an invocation', () => {
   it('does not start an event that has no time to finish', async () => {
     const effect = vi.fn(() => delay(1_600))
-    expect(await invoke(10_000, payments(10), effect, { inbox: { effects: 'outside' } })).toEqual({
+    expect(await invoke(10_000, payments(10), effect, { effects: 'outside' })).toEqual({
       failed: 5,
       left: 2_000,
     })
@@ -102,7 +108,7 @@ describe('an invocation', () => {
   it('does not start a handler after its message was reported as failed', async () => {
     const effect = vi.fn()
     const consumer = new Consumer({
-      ...consumerParts('c', olderFormSettings({ events: [on(orderPaid, effect)] }), {}),
+      ...consumerParts(definitionSettings(mail, { OrderPaid: effect }, {}, {}), undefined, false),
       report: new ConsumerReport(silentTelemetry, undefined),
       outsideEffects: {
         async handle(_, run) {
@@ -172,10 +178,10 @@ describe('a handler', () => {
 
   it("gets its attempt and Lambda's context, which are not members of its event", async () => {
     const got: ConsumedEvent[] = []
-    const { handler } = recordConsumer({
-      inbox: { effects: 'transaction' },
-      events: [on(orderPaid, (event, _tx) => got.push(event))],
-    })
+    const { handler } = recordConsumer(
+      defineConsumer('Search', { events: [orderPaid], effects: 'transaction', order: 'report' }),
+      { OrderPaid: (event, _tx) => got.push(event) },
+    )
     const context = { ...contextOf(10_000), awsRequestId: 'request' }
     await handler(sqsEvent([eventBridgeEvent(payment('a', 1))], { attempt: 3 }), context)
     const [event] = got as [ConsumedEvent]

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
-import { createConsumer, defineConsumer, defineEvent, on } from '../../../lib/index.js'
+import { createConsumer, defineConsumer, defineEvent } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { capturedOutput } from '../../support/output.js'
 
@@ -21,7 +21,7 @@ describe.each([
   describe.each([
     ['a copied', copy],
     ['its own', plain],
-  ])('with %s detail, and without a definition', (_, foreign) => {
+  ])('with %s detail, and without a definition of its type', (_, foreign) => {
     it('is retried as an unknown type, before and after our event', async () => {
       const Placed = vi.fn()
       const { deliver, retries, deadLetters } = recordConsumer(defineConsumer('Audit', settings), { Placed })
@@ -75,7 +75,11 @@ describe.each([
   describe("in the consumer's log", () => {
     const output = capturedOutput()
     const warningsFor = async (envelope: typeof original) => {
-      const handler = createConsumer({ events: [on(placed, () => {})], onUnknown: 'ignore' })
+      const handler = createConsumer(
+        defineConsumer('Audit', { ...settings, effects: 'repeatable' }),
+        { Placed: () => {} },
+        { onUnknown: 'ignore' },
+      )
       expect(await handler(sqsEvent([envelope]))).toEqual({ batchItemFailures: [] })
       return (
         output().match(
@@ -100,18 +104,10 @@ describe.each([
     })
   })
 
-  const ordered = defineConsumer('Audit', { ...settings, order: 'fromFirst' })
-  const older = {
-    name: 'Audit',
-    events: [on(placed, () => {})],
-    allEventsOf: 'Order',
-    inbox: { effects: 'transaction' },
-  } as const
+  describe('at an ordered consumer', () => {
+    const ordered = defineConsumer('Audit', { ...settings, order: 'fromFirst' })
+    const record = (options = {}) => recordConsumer(ordered, { Placed: vi.fn() }, options)
 
-  describe.each([
-    ['an ordered consumer', (options = {}) => recordConsumer(ordered, { Placed: vi.fn() }, options)],
-    ['the older form with `allEventsOf`', (options = {}) => recordConsumer({ ...older, ...options })],
-  ])('at %s', (_, record) => {
     it('is skipped without any metadata only if `onUnknown` says so', async () => {
       await expect(record().deliver(plain)).rejects.toMatchObject({ code: 'UNKNOWN_EVENT' })
       await record({ onUnknown: 'ignore' }).deliver(plain)

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
-import { type ConsumedEvent, createConsumer, defineEvent, on } from '../../../lib/index.js'
+import { createConsumer, defineConsumer, defineEvent, type EventWithoutOrder } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { capturedOutput, emittedWarnings } from '../../support/output.js'
 
@@ -19,11 +19,11 @@ const directEvent = (detail: object, envelope: object = {}) => ({
 })
 
 function setUp(definition = placed()) {
-  const handled: ConsumedEvent[] = []
-  const { deliver } = recordConsumer({
-    inbox: { effects: 'transaction' },
-    events: [on(definition, (event) => handled.push(event))],
-  })
+  const handled: EventWithoutOrder[] = []
+  const { deliver } = recordConsumer(
+    defineConsumer('Audit', { events: [definition], effects: 'transaction' }),
+    { Placed: (event, _tx) => handled.push(event) },
+  )
   return { deliver, handled }
 }
 
@@ -82,7 +82,8 @@ describe('a mistyped `aggregateIdPath`', () => {
   const mistyped = { shape: 'bare', aggregateIdPath: 'data.di' }
 
   it("has its fix in the consumer's log", async () => {
-    const handler = createConsumer({ events: [on(placed(mistyped), () => undefined)] })
+    const audit = defineConsumer('Audit', { events: [placed(mistyped)], effects: 'repeatable' })
+    const handler = createConsumer(audit, { Placed: () => undefined })
     await handler(sqsEvent([eventBridgeEvent(create(mistyped))]))
     expect(output()).toMatch(/`detail\.data\.di`.*correct that option/)
   })

@@ -1,14 +1,16 @@
-import { describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../../lib/testing/index.js'
 import { chunk } from '../../../lib/util/collections.js'
 import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
 import { payment } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { setUpOrderConsumer } from '../../support/order-consumer.js'
-import { capturedOutput } from '../../support/output.js'
-import { eventBatch, failures } from '../set-up.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
+import { eventBatch, failures, stubHoldVariables } from '../set-up.js'
 
 capturedOutput()
+emittedWarnings()
+afterEach(() => vi.unstubAllEnvs())
 const engine = useDynamoDbEngine()
 
 describe('`event.order`', () => {
@@ -37,11 +39,8 @@ describe('`event.order`', () => {
     const { outbox, events } = recordOutbox()
     await outbox.transact((tx) => tx.publish(payment('o', 1), payment('p'), payment('o', 2)))
     await outbox.transact((tx) => tx.publish(payment('o', 3)))
-    const setup = setUpOrderConsumer(table, {
-      allEventsOf: 'Order',
-      inbox: { effects: 'transaction', tableName: table.tableName, client: table.client },
-      hold: { start: 'first', deadlineSeconds: 1, retrySeconds: 1, queueUrl: 'q', deadLetterQueueUrl: 'd' },
-    })
+    stubHoldVariables(1, 1)
+    const setup = setUpOrderConsumer(table, { order: 'fromFirst' })
     for (const { metadata, data } of events)
       expect(await setup.handler(sqsEvent([{ metadata, data }]))).toEqual({ batchItemFailures: [] })
     expect(setup.seenOrder.filter((entry) => !entry.startsWith('undefined'))).toEqual([

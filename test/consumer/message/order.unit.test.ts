@@ -1,4 +1,4 @@
-import { on } from 'serverless-outbox'
+import { defineConsumer } from 'serverless-outbox'
 import { type RecordedEvent, recordConsumer, recordOutbox } from 'serverless-outbox/testing'
 import { describe, expect, it } from 'vitest'
 import {
@@ -71,7 +71,7 @@ describe('missingBefore, for a new aggregate', () => {
   })
 })
 
-describe('a consumer with `hold`', () => {
+describe('an ordered consumer', () => {
   /** Commits transactions with events of these versions. Each event's text is its position in the history. */
   async function commitHistory(transactions: number[][]): Promise<readonly RecordedEvent[]> {
     const { outbox, events } = recordOutbox()
@@ -88,12 +88,10 @@ describe('a consumer with `hold`', () => {
 
   function setUp() {
     const handled: number[] = []
-    const { deliver } = recordConsumer({
-      allEventsOf: 'Thing',
-      inbox: { effects: 'transaction' },
-      hold: { start: 'first' },
-      events: [on(thingHappened, ({ data }) => handled.push(Number(data.text)))],
-    })
+    const { deliver } = recordConsumer(
+      defineConsumer('History', { events: [thingHappened], effects: 'transaction', order: 'fromFirst' }),
+      { ThingHappened: ({ data }, _tx) => handled.push(Number(data.text)) },
+    )
     return { deliver, handled }
   }
 

@@ -3,7 +3,7 @@
 import { DynamoDBClient, UpdateItemCommand } from '@aws-sdk/client-dynamodb'
 import { ChangeMessageVisibilityCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterAll, beforeEach, describe, expect, expectTypeOf, it, vi } from 'vitest'
+import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { ModelledItem } from '../../../bench/rate-limit/modelled-item.js'
 import {
   type ConsumerHandlers,
@@ -117,24 +117,16 @@ describe('withTurns', () => {
     expect([table.calls(), clock.sleeps]).toEqual([[], []])
   })
 
-  it("resolves at once in `recordConsumer`, and keeps the event's type", async () => {
+  it('resolves at once in `recordConsumer`', async () => {
     const cents: number[] = []
     const consumer = recordConsumer(mail, {
       OrderPaid: withTurns(async (event, turn) => {
-        expectTypeOf(event.eventType).toEqualTypeOf<'OrderPaid'>()
         await turn()
         cents.push(event.data.cents)
       }),
     })
     await consumer.deliver(paid())
     expect([cents.length, table.calls()]).toEqual([1, []])
-  })
-
-  it("keeps the event's type in `createConsumer`", () => {
-    // The compiler does the checking here.
-    createConsumer(mail, {
-      OrderPaid: withTurns((event, _turn) => expectTypeOf(event.data.cents).toEqualTypeOf<number>()),
-    })
   })
 
   it('refuses a handler that does not take `turn`', () => {

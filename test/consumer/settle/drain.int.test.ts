@@ -1,9 +1,4 @@
-import {
-  ChangeMessageVisibilityCommand,
-  GetQueueAttributesCommand,
-  SendMessageCommand,
-  SQSClient,
-} from '@aws-sdk/client-sqs'
+import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -15,14 +10,17 @@ import { payment } from '../../support/events.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { setUpOrderConsumer } from '../../support/order-consumer.js'
 import { capturedOutput } from '../../support/output.js'
-import { DAY, eventBatch, failures, stubRetryVariables } from '../set-up.js'
+import { DAY, eventBatch, failures, stubHoldVariables } from '../set-up.js'
 
 const output = capturedOutput()
 const engine = useDynamoDbEngine()
 const sqs = setUpSqs(mockClient(SQSClient))
-beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'] }))
+const RETRY_SECONDS = 10
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['Date'] })
+  stubHoldVariables(600, RETRY_SECONDS)
+})
 
-const HOLD = { deadlineSeconds: 600, retrySeconds: 10, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
 const done = failures()
 const waits = failures(0)
 const advanceSeconds = (seconds: number) => vi.setSystemTime(Date.now() + seconds * 1000)
@@ -32,11 +30,7 @@ const deadLetters = () => sqs.commandCalls(SendMessageCommand).length
 async function setUp(before?: Parameters<typeof setUpOrderConsumer>[2]) {
   const table = await engine.table()
   const onError = vi.fn()
-  const setup = setUpOrderConsumer(
-    table,
-    { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onError },
-    before,
-  )
+  const setup = setUpOrderConsumer(table, { order: 'fromFirst', onError }, before)
   /** Makes the table fail requests that contain this text. Returns a function that undoes it. */
   const refuse = (text: string) => {
     table.client.middlewareStack.add(
@@ -180,7 +174,6 @@ describe('a held event that becomes a dead letter', () => {
   })
 
   it('is not handled from its copy after a PermanentError', async () => {
-    stubRetryVariables()
     const setup = await setUp(({ aggregateVersion }) => {
       if (aggregateVersion === 2) throw new PermanentError('Rejected')
     })
@@ -196,8 +189,9 @@ describe('a held event that becomes a dead letter', () => {
 
   it('is not handled from its copy after the last receive that SQS allows', async () => {
     const setup = await setUp()
-    await setup.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt: 65 }))
-    advanceSeconds(10)
+    await setup.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt: 209 }))
+    // The message is hidden for ten seconds, and its last receive hides it for at least one more.
+    advanceSeconds(11)
     await setup.handler(message(1))
     expect(setup.seenOrder).toEqual(['1 first'])
   })
@@ -231,8 +225,8 @@ describe('a stuck aggregate', () => {
 
 describe('the hold deadline', () => {
   it("restarts when the aggregate advances, with waits that fit the queue's remaining receives", async () => {
-    const Attributes = { MessageRetentionPeriod: `${4 * DAY}`, RedrivePolicy: '{"maxReceiveCount":65}' }
-    sqs.on(GetQueueAttributesCommand).resolves({ Attributes })
+    vi.stubEnv('OUTBOX_CONSUMER_RETENTION_SECONDS', String(4 * DAY))
+    vi.stubEnv('OUTBOX_CONSUMER_MAX_RECEIVE_COUNT', '65')
     const setup = await setUp()
     const early = sqsEvent([eventBridgeEvent(payment('o', 9))], { attempt: 55 })
     advanceSeconds(500)
@@ -270,14 +264,12 @@ describe('the hold deadline', () => {
   })
 })
 
-it('with `hold`, two shuffled events per second on one aggregate are delayed no longer than the shuffle itself', async () => {
+it('two shuffled events per second on one aggregate are delayed no longer than the shuffle itself', async () => {
   const EVENTS = 80
   const start = Date.now()
   const delays: number[] = []
-  const setup = setUpOrderConsumer(
-    await engine.table(),
-    { allEventsOf: 'Order', hold: { start: 'first', ...HOLD } },
-    ({ aggregateVersion = 0 }) => delays.push(Date.now() - start - aggregateVersion * 500),
+  const setup = setUpOrderConsumer(await engine.table(), { order: 'fromFirst' }, ({ aggregateVersion = 0 }) =>
+    delays.push(Date.now() - start - aggregateVersion * 500),
   )
   // Each event is up to two seconds late.
   const random = seededRandom(1)
@@ -296,7 +288,7 @@ it('with `hold`, two shuffled events per second on one aggregate are delayed no 
     if (batchItemFailures.length === 0) continue
     held += 1
     expect(attempt, 'a message is a duplicate at its first check').toBe(1)
-    queue.push({ body, visibleAt: visibleAt + HOLD.retrySeconds * 1000, attempt: attempt + 1 })
+    queue.push({ body, visibleAt: visibleAt + RETRY_SECONDS * 1000, attempt: attempt + 1 })
   }
 
   expect(held).toBeGreaterThan(EVENTS / 4)

@@ -13,11 +13,11 @@ const receipt = (attempt: number, age: number) => ({
 })
 
 /** Simulates a message's waits until it is given up. Its aggregate advances every second until `movesUntil`. */
-function simulateWaits(movesUntil: number, queue = limits, hasRetry = false) {
+function simulateWaits(movesUntil: number, queue = limits) {
   const waits: number[] = []
   for (let age = 0; ; ) {
     const secondsSinceMove = Math.max(1, age - movesUntil)
-    const waiting = { receipt: receipt(waits.length + 1, age), secondsSinceMove, limits: queue, hasRetry }
+    const waiting = { receipt: receipt(waits.length + 1, age), secondsSinceMove, limits: queue }
     const wait = holdWait(SCHEDULE, waiting)
     if (wait === undefined || age > queue.retentionSeconds) return { age, waits, receives: waits.length + 1 }
     waits.push(wait)
@@ -25,10 +25,13 @@ function simulateWaits(movesUntil: number, queue = limits, hasRetry = false) {
   }
 }
 
-it('a held event is checked every `retryAfter` until the deadline if its aggregate does not advance', () => {
+it('a held event is checked less and less often until the deadline if its aggregate does not advance', () => {
   const { age, waits } = simulateWaits(Number.NEGATIVE_INFINITY)
-  expect(new Set(waits)).toEqual(new Set([10]))
-  expect(age).toBe(SCHEDULE.deadlineSeconds)
+  // A wait is a tenth of the age, but at least `retryAfter`.
+  expect(waits.slice(0, 13)).toEqual([...Array(11).fill(10), 11, 13])
+  expect(waits).toEqual(waits.toSorted((a, b) => a - b))
+  expect(age).toBeGreaterThanOrEqual(SCHEDULE.deadlineSeconds)
+  expect(age).toBeLessThanOrEqual(1.1 * SCHEDULE.deadlineSeconds)
 })
 
 it("the deadline counts from the aggregate's last advance", () => {
@@ -38,14 +41,13 @@ it("the deadline counts from the aggregate's last advance", () => {
 })
 
 it.each([
-  [limits, false],
-  [limits, true],
-  [{ maxReceiveCount: 551, retentionSeconds: DAY }, false],
-  [{ maxReceiveCount: 95, retentionSeconds: 4 * DAY }, false],
+  limits,
+  { maxReceiveCount: 551, retentionSeconds: DAY },
+  { maxReceiveCount: 95, retentionSeconds: 4 * DAY },
 ])(
-  'a held event waits for an advancing aggregate for most of the retention, but gives up before SQS does: %j, with retry: %s',
-  (queue, hasRetry) => {
-    const { age, receives } = simulateWaits(Number.POSITIVE_INFINITY, queue, hasRetry)
+  'a held event waits for an advancing aggregate for most of the retention, but gives up before SQS does: %j',
+  (queue) => {
+    const { age, receives } = simulateWaits(Number.POSITIVE_INFINITY, queue)
     expect(receives).toBeLessThanOrEqual(queue.maxReceiveCount)
     expect(age).toBeGreaterThanOrEqual(0.89 * queue.retentionSeconds)
     expect(age).toBeLessThan(queue.retentionSeconds)
@@ -53,6 +55,6 @@ it.each([
 )
 
 it('a copy expires when its message reappears, if that receive makes it a dead letter', () => {
-  const waiting = { receipt: receipt(551, 60), secondsSinceMove: 1, limits, hasRetry: false }
-  expect(copyValidity(SCHEDULE, waiting, 10, 0).atMost).toBe(10_000)
+  const waiting = { receipt: receipt(551, 60), secondsSinceMove: 1, limits }
+  expect(copyValidity(waiting, 10, 0).atMost).toBe(10_000)
 })

@@ -1,32 +1,25 @@
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { describe, expect, it } from 'vitest'
-import { on } from '../../../lib/consumer/message/subscription.js'
-import type { HoldSettings } from '../../../lib/consumer/setup/consumer-options.js'
 import type { OutboxEvent } from '../../../lib/event/event-types.js'
+import { type ConsumerOrder, createConsumer, defineConsumer } from '../../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
 import { orderMoved, orderPaid, payment } from '../../support/events.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { setUpOrderConsumer } from '../../support/order-consumer.js'
-import { capturedOutput } from '../../support/output.js'
-import { DAY, eventBatch, failures, stubRetryVariables } from '../set-up.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
+import { DAY, eventBatch, failures, stubHoldVariables } from '../set-up.js'
 
-// SQS is mocked here. effects.int.test.ts tests `hold` with the local cloud's queues.
+// SQS is mocked here. effects.int.test.ts tests an ordered consumer with the local cloud's queues.
 const output = capturedOutput()
+emittedWarnings()
 const engine = useDynamoDbEngine()
 const sqs = setUpSqs(mockClient(SQSClient))
 
-const HOLD = { deadlineSeconds: 60, retrySeconds: 5, queueUrl: 'queue', deadLetterQueueUrl: 'dead' }
-
-async function setUp(hold: Partial<HoldSettings> = {}) {
-  const table = await engine.table()
-  const { tableName, client } = table
-  return setUpOrderConsumer(table, {
-    allEventsOf: 'Order',
-    inbox: { effects: 'transaction', tableName, client },
-    hold: { start: 'here', ...HOLD, ...hold },
-  })
+async function setUp(order: ConsumerOrder = 'fromHere', deadlineSeconds = 60) {
+  stubHoldVariables(deadlineSeconds, 5)
+  return setUpOrderConsumer(await engine.table(), { order })
 }
 
 const late = (event: OutboxEvent) =>
@@ -42,7 +35,11 @@ describe('an early event', () => {
     const message = eventBatch(early)
     expect(await setup.handler(message)).toEqual(failed)
     expect(sqs.commandCalls(ChangeMessageVisibilityCommand).map(({ args }) => args[0].input)).toEqual([
-      { QueueUrl: 'queue', ReceiptHandle: message.Records[0]?.receiptHandle, VisibilityTimeout: 5 },
+      {
+        QueueUrl: process.env['OUTBOX_CONSUMER_QUEUE_URL'],
+        ReceiptHandle: message.Records[0]?.receiptHandle,
+        VisibilityTimeout: 5,
+      },
     ])
     expect(await setup.handler(eventBatch(payment('o', 2)))).toEqual(nothingFailed)
     expect(await setup.handler(message)).toEqual(nothingFailed)
@@ -57,7 +54,7 @@ describe('an early event', () => {
     expect(await setup.handler(message)).toEqual(nothingFailed)
     expect(sqs.commandCalls(SendMessageCommand).map(({ args }) => args[0].input)).toEqual([
       {
-        QueueUrl: 'dead',
+        QueueUrl: process.env['OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL'],
         MessageBody: message.Records[0]?.body,
         MessageAttributes: expect.objectContaining({
           reason: { DataType: 'String', StringValue: 'GapNotFilled' },
@@ -72,7 +69,7 @@ describe('an early event', () => {
   })
 
   it('still waits after an hour in the queue, because the deadline starts at the first receive', async () => {
-    const setup = await setUp({ start: 'first' })
+    const setup = await setUp('fromFirst')
     const sentAt = new Date(Date.now() - 3_600_000)
     const shuffled = [3, 1, 2].map((version) => {
       const { Records } = sqsEvent([eventBridgeEvent(payment('o', version))], { sentAt })
@@ -88,7 +85,7 @@ describe('an early event', () => {
   })
 
   it('becomes a dead letter even if its aggregate ID has a character that SQS refuses', async () => {
-    const setup = await setUp({ start: 'first' })
+    const setup = await setUp('fromFirst')
     expect(await setup.handler(late(payment('o\u0001', 5)))).toEqual(nothingFailed)
     expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.MessageAttributes).toMatchObject({
       aggregateId: { StringValue: 'o?' },
@@ -119,15 +116,14 @@ describe('an early event', () => {
   })
 
   it('causes an error if EventBridge invokes the function without a queue', async () => {
-    const setup = await setUp({ start: 'first' })
+    const setup = await setUp('fromFirst')
     await expect(setup.handler(eventBridgeEvent(payment('o', 2)))).rejects.toThrow('put a queue in between')
   })
 })
 
-describe('an early event with `retry`', () => {
+describe('an early event that keeps waiting', () => {
   const deliverEarlyEvent = async (attempt: number, seconds: number) => {
-    stubRetryVariables()
-    const setup = await setUp({ start: 'first', deadlineSeconds: 2 * DAY })
+    const setup = await setUp('fromFirst', 2 * DAY)
     const sentAt = new Date(Date.now() - seconds * 1000)
     return setup.handler(sqsEvent([eventBridgeEvent(payment('o', 2))], { attempt, sentAt }))
   }
@@ -149,13 +145,13 @@ describe('an early event with `retry`', () => {
 })
 
 describe('the first event that the consumer sees of an aggregate', () => {
-  it("is handled at any version with `start: 'here'`", async () => {
-    const setup = await setUp({ start: 'here' })
+  it("is handled at any version with `order: 'fromHere'`", async () => {
+    const setup = await setUp('fromHere')
     expect(await setup.handler(eventBatch(payment('o', 50)))).toEqual(nothingFailed)
   })
 
-  it("waits for version 1 with `start: 'first'`", async () => {
-    const setup = await setUp({ start: 'first' })
+  it("waits for version 1 with `order: 'fromFirst'`", async () => {
+    const setup = await setUp('fromFirst')
     const second = eventBatch(payment('o', 2))
     expect(await setup.handler(second)).toEqual(failed)
     expect(await setup.handler(eventBatch(payment('o', 1)))).toEqual(nothingFailed)
@@ -173,31 +169,29 @@ it('an event without a handler has no effect, and leaves no gap', async () => {
   expect(setup.seenOrder).toEqual(['1 first', '3 next'])
 })
 
-it.each([
-  ['leaveForReplay', ['2 old']],
-  ['ignore', []],
-] as const)(
-  "with `onUnknown: '%s'`, a handler that is added later gets %j from replays",
-  async (onUnknown, expected) => {
-    const table = await engine.table()
-    const common = { allEventsOf: 'Order', hold: { start: 'first', ...HOLD }, onUnknown } as const
-    const before = setUpOrderConsumer(table, { ...common, events: [on(orderMoved, () => undefined)] })
-    const moved = (aggregateVersion: number) =>
-      orderMoved.create({ aggregateId: 'o', aggregateVersion, data: { to: 'x' } })
-    const unknown = payment('o', 2)
-    expect(await before.handler(eventBatch(unknown))).toEqual(failed)
-    for (const event of [moved(1), unknown, unknown, moved(3), payment('o')])
-      expect(await before.handler(eventBatch(event))).toEqual(nothingFailed)
+it('a handler that is added later gets the skipped events from a replay, once', async () => {
+  const table = await engine.table()
+  stubHoldVariables(60, 5)
+  const later = setUpOrderConsumer(table, { order: 'fromFirst' })
+  const before = createConsumer(
+    defineConsumer('payments', { events: [orderMoved], effects: 'transaction', order: 'fromFirst' }),
+    { OrderMoved: () => undefined },
+    { client: table.client },
+  )
+  const moved = (aggregateVersion: number) =>
+    orderMoved.create({ aggregateId: 'o', aggregateVersion, data: { to: 'x' } })
+  const unknown = payment('o', 2)
+  expect(await before(eventBatch(unknown))).toEqual(failed)
+  for (const event of [moved(1), unknown, unknown, moved(3), payment('o')])
+    expect(await before(eventBatch(event))).toEqual(nothingFailed)
 
-    const later = setUpOrderConsumer(table, common)
-    const replay = sqsEvent([eventBridgeEvent(unknown, { isReplay: true })])
-    for (const message of [replay, replay]) expect(await later.handler(message)).toEqual(nothingFailed)
-    expect(later.seenOrder).toEqual(expected)
-  },
-)
+  const replay = sqsEvent([eventBridgeEvent(unknown, { isReplay: true })])
+  for (const message of [replay, replay]) expect(await later.handler(message)).toEqual(nothingFailed)
+  expect(later.seenOrder).toEqual(['2 old'])
+})
 
 it('an event without a version is handled immediately', async () => {
-  const setup = await setUp({ start: 'first' })
+  const setup = await setUp('fromFirst')
   const event = orderPaid.create({ aggregateId: 'o', data: { cents: 1, currency: 'EUR' } })
   expect(await setup.handler(eventBatch(event))).toEqual(nothingFailed)
 })

@@ -8,12 +8,22 @@ import {
 import { BatchGetCommand, DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, on } from '../../../lib/index.js'
+import { createConsumer, defineConsumer } from '../../../lib/index.js'
 import { orderPaid } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { capturedOutput } from '../../support/output.js'
-import { consumerOf, DAY, failures, paid, receivedBatch, stubRetryVariables } from '../set-up.js'
+import {
+  consumerOf,
+  DAY,
+  failures,
+  mail,
+  paid,
+  receivedBatch,
+  stubHoldVariables,
+  stubInboxVariables,
+  stubRetryVariables,
+} from '../set-up.js'
 
 const output = capturedOutput()
 const sqs = setUpSqs(mockClient(SQSClient))
@@ -75,12 +85,7 @@ describe('preparing a redelivered message for a crash', () => {
       await new Promise(setImmediate)
       running -= 1
     }
-    const handler = createConsumer({
-      name: 'mail',
-      clock: new FakeClock(),
-      concurrency: 2,
-      events: [on(orderPaid, handle)],
-    })
+    const handler = createConsumer(mail, { OrderPaid: handle }, { clock: new FakeClock(), concurrency: 2 })
     await handler(receivedBatch([paid('a'), paid('b')], { attempt: 3, age }), context)
     expect(most).toBe(expected)
   })
@@ -116,7 +121,7 @@ describe('preparing a redelivered message for a crash', () => {
   })
 })
 
-describe('after `giveUpAfter`, with `hold`', () => {
+describe('after `giveUpAfter`, in an ordered consumer', () => {
   function setUp() {
     const items = new Map<string, object>()
     const client = DynamoDBDocumentClient.from(new DynamoDBClient({ region: 'us-east-1' }))
@@ -129,25 +134,20 @@ describe('after `giveUpAfter`, with `hold`', () => {
       return {}
     })
     const state = { runs: 0, crashes: true, crash: (): void => undefined }
-    const handler = createConsumer({
-      name: 'mail',
-      clock: new FakeClock(),
-      allEventsOf: 'Order',
-      inbox: {
-        effects: 'transaction',
-        tableName: 'inbox',
-        client,
-      },
-      hold: { start: 'first', deadlineSeconds: 2 * DAY, retrySeconds: 10 },
-      events: [
-        on(orderPaid, () => {
-          state.runs += 1
-          if (!state.crashes) return undefined
-          // Like a crash, this never returns.
-          return new Promise(() => state.crash())
-        }),
-      ],
+    stubInboxVariables({ tableName: 'inbox' })
+    stubHoldVariables(2 * DAY, 10)
+    const OrderPaid = () => {
+      state.runs += 1
+      if (!state.crashes) return undefined
+      // Like a crash, this never returns.
+      return new Promise(() => state.crash())
+    }
+    const ledger = defineConsumer('ledger', {
+      events: [orderPaid],
+      effects: 'transaction',
+      order: 'fromFirst',
     })
+    const handler = createConsumer(ledger, { OrderPaid }, { client, clock: new FakeClock() })
     async function deliver(body: unknown, times: number, age = DAY) {
       for (let attempt = 2; attempt < 2 + times; attempt += 1)
         await new Promise<unknown>((resolve, reject) => {

@@ -1,12 +1,11 @@
 import { ChangeMessageVisibilityCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it } from 'vitest'
-import { createConsumer, type Delivery, deliveryOf, on } from '../../../lib/index.js'
-import { orderPaid } from '../../support/events.js'
+import { createConsumer, type Delivery, deliveryOf } from '../../../lib/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { capturedOutput } from '../../support/output.js'
-import { DAY, failures, paid, receivedBatch, stubRetryVariables } from '../set-up.js'
+import { DAY, failures, mail, paid, receivedBatch, stubRetryVariables } from '../set-up.js'
 
 const output = capturedOutput()
 const sqs = setUpSqs(mockClient(SQSClient))
@@ -20,17 +19,18 @@ function setUp(timeoutSeconds = 300) {
   let left = 0
   const deliveries: Delivery[] = []
   const context = { getRemainingTimeInMillis: () => left }
-  const handler = createConsumer({
-    name: 'reports',
-    clock: new FakeClock(),
-    random: () => 0,
-    events: [
-      on(orderPaid, () => {
-        left = 900
-      }),
-    ],
-    onError: (_, event) => event && deliveries.push(deliveryOf(event)),
-  })
+  const OrderPaid = () => {
+    left = 900
+  }
+  const handler = createConsumer(
+    mail,
+    { OrderPaid },
+    {
+      clock: new FakeClock(),
+      random: () => 0,
+      onError: (_, event) => event && deliveries.push(deliveryOf(event)),
+    },
+  )
   function deliver(length: number, receipt = {}) {
     left = timeoutSeconds * 1000
     return handler(

@@ -90,7 +90,7 @@ describe('early events that an outdated consumer refuses', () => {
   })
 })
 
-it('without `hold`, the try that makes the dead letter is the only one that is called the last', async () => {
+it('in a consumer that does not wait, the try that makes the dead letter is the only one that is called the last', async () => {
   const setup = setUpHolding(sqs)
   setup.deploy({})
   setup.before = () => {

@@ -9,7 +9,8 @@ import { Duration } from 'aws-cdk-lib'
 import { AwsError } from 'serverless-outbox/local'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it } from 'vitest'
-import { type ConsumerCloudSetup, type ConsumerKind, happened, setUpConsumerCloud } from '../set-up-cloud.js'
+import type { ConsumerKind } from '../history-consumers.js'
+import { type ConsumerCloudSetup, happened, setUpConsumerCloud } from '../set-up-cloud.js'
 
 async function takeDeadLetters({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind) {
   const QueueUrl = cloud.physicalId(`Shop/${kind}/DeadLetterQueue`)
@@ -34,7 +35,7 @@ it.each([
 ] as const)(
   'on %s, a table that is down for an hour causes no dead letter, but a PermanentError does',
   async (_, customEventBus, kinds) => {
-    const setup = await setUpConsumerCloud(kinds, { customEventBus, retry: {}, hold })
+    const setup = await setUpConsumerCloud(kinds, { customEventBus, hold })
     const { cloud, queues, publish, history } = setup
     const functions = kinds.map((kind) => cloud.logicalId(`Shop/${kind}Function`))
     let isDown = true
@@ -49,7 +50,7 @@ it.each([
       await publish(happened(id, 1))
       await cloud.clock.advance('20m')
     }
-    // In a FIFO queue, and with `hold`, this one waits behind the first.
+    // In a FIFO queue, and in an ordered consumer, this one waits behind the first.
     await publish(happened('a', 2))
     await cloud.clock.advance('1m')
     for (const kind of kinds) {

@@ -1,18 +1,27 @@
 import { ChangeMessageVisibilityCommand, SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { mockClient } from 'aws-sdk-client-mock'
 import { beforeEach, describe, expect, it, vi } from 'vitest'
-import { OutboxError, PermanentError, RetryLaterError } from '../../../lib/index.js'
+import { createConsumer, OutboxError, PermanentError, RetryLaterError } from '../../../lib/index.js'
 import { eventBridgeEvent } from '../../../lib/testing/index.js'
 import { orderCancelled, payment } from '../../support/events.js'
+import { FakeClock } from '../../support/fake-clock.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { capturedOutput } from '../../support/output.js'
-import { consumerOf, DAY, failures, paid, receivedBatch, stubRetryVariables } from '../set-up.js'
+import { consumerOf, DAY, failures, mail, paid, receivedBatch, stubRetryVariables } from '../set-up.js'
 
 const output = capturedOutput()
 const sqs = setUpSqs(mockClient(SQSClient))
 beforeEach(() => stubRetryVariables())
 
 const throwing = (error: unknown, random?: () => number) => consumerOf(() => Promise.reject(error), random)
+
+/** Like `throwing`, with `logErrorMessages: false`. */
+const throwingPrivately = (error: unknown) =>
+  createConsumer(
+    mail,
+    { OrderPaid: () => Promise.reject(error) },
+    { clock: new FakeClock(), logErrorMessages: false },
+  )
 
 const postponed = () => sqs.commandCalls(ChangeMessageVisibilityCommand).map(({ args }) => args[0].input)
 const waits = () => postponed().map(({ VisibilityTimeout }) => VisibilityTimeout)
@@ -124,7 +133,7 @@ describe('a PermanentError', () => {
     const event = payment('o-1')
     const body = JSON.stringify(eventBridgeEvent(event), null, 3)
     const error = new PermanentError('AddressRejected', { cause: new Error('SECRET') })
-    expect(await throwing(error)(receivedBatch([body], { attempt: 2, age: 60 }))).toEqual(failures())
+    expect(await throwingPrivately(error)(receivedBatch([body], { attempt: 2, age: 60 }))).toEqual(failures())
     const text = (StringValue: string) => ({ DataType: 'String', StringValue })
     expect(deadLetters()).toStrictEqual([
       {
@@ -158,7 +167,7 @@ describe('a PermanentError', () => {
     ],
     ['a sentence as its name', Object.assign(new PermanentError(''), { name: 'SECRET x' }), 'UnknownError'],
   ])('with %s gets a generic reason, and its text is not logged', async (_, error, reason) => {
-    await throwing(error)(receivedBatch([paid()]))
+    await throwingPrivately(error)(receivedBatch([paid()]))
     expect(reasons()).toEqual([reason])
     expect(output()).not.toContain('SECRET')
   })
@@ -212,7 +221,7 @@ describe('PermanentError and RetryLaterError', () => {
     expect([reasons(), waits()]).toEqual([['Rejected'], [60]])
   })
 
-  it("are ordinary failures without `retry`, and for another queue's messages", async () => {
+  it("are ordinary failures without `addConsumer`, and for another queue's messages", async () => {
     for (const error of errors)
       expect(await throwing(error)(receivedBatch([paid()], { queueName: 'other' }))).toEqual(failures(0))
     vi.unstubAllEnvs()
@@ -301,13 +310,13 @@ describe('in a FIFO queue', () => {
       expect(output()).not.toContain('ConsumerRetryAge')
     })
 
-    it('cause one warning that names the fix, on a late delivery without `retry`', async () => {
+    it('cause one warning that names the fix, on a late delivery without `addConsumer`', async () => {
       await runOutOfTime({ attempt: 3 })
       vi.unstubAllEnvs()
       await runOutOfTime({ attempt: 2 })
       expect(await runOutOfTime({ attempt: 3 })).toEqual(failures(1, 2))
       expect(logLines().filter(({ level }) => level === 'WARN')).toMatchObject([
-        { messageId: 'message-1', attempt: 3, message: expect.stringMatching(/`retry: true`.*`batchSize`/) },
+        { messageId: 'message-1', attempt: 3, message: expect.stringMatching(/`addConsumer`.*`batchSize`/) },
       ])
     })
 

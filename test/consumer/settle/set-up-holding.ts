@@ -8,12 +8,20 @@ import {
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import type { AwsClientStub } from 'aws-sdk-client-mock'
 import { vi } from 'vitest'
-import * as today from '../../../lib/index.js'
+import type { KeyNames } from '../../../lib/environment.js'
+import type { ConsumedDefinition } from '../../../lib/event/event-types.js'
+import {
+  type ConsumedEvent,
+  type ConsumerHandler,
+  createConsumer,
+  defineConsumer,
+  deliveryOf,
+} from '../../../lib/index.js'
 import { sqsEvent } from '../../../lib/testing/index.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { orderMoved, orderPaid } from '../../support/events.js'
 import { START } from '../../support/fake-clock.js'
-import { DAY, paid, stubRetryVariables } from '../set-up.js'
+import { DAY, paid, stubHoldVariables, stubInboxVariables } from '../set-up.js'
 
 interface Queued {
   readonly body: string
@@ -27,10 +35,15 @@ interface Deployment {
   readonly start?: 'first' | 'here'
   /** Whether it is too old to know the events' type, and so refuses them. */
   readonly isOutdated?: boolean
-  readonly code?: Pick<typeof today, 'createConsumer' | 'on'>
 }
 
-type Table = Pick<today.TransactionalInboxSettings, 'tableName' | 'keys' | 'client'>
+interface Table {
+  readonly tableName: string
+  readonly keys?: KeyNames
+  readonly client: DynamoDBDocumentClient
+}
+
+const ORDERS = { first: 'fromFirst', here: 'fromHere' } as const
 
 /** It evaluates no conditions, which one invocation at a time does not need. */
 function memoryTable(): Table {
@@ -45,9 +58,10 @@ function memoryTable(): Table {
   return { tableName: 'inbox', client: Object.assign(client, { send }) }
 }
 
-/** A consumer with `retry`, behind a queue that delivers one message at a time. Times are virtual seconds from the start. */
+/** A consumer behind a queue that delivers one message at a time. Times are virtual seconds from the start. */
 export function setUpHolding(sqs: AwsClientStub<SQSClient>, table: Table = memoryTable()) {
-  stubRetryVariables()
+  stubInboxVariables(table)
+  stubHoldVariables(DAY + 6360, 10)
   vi.stubEnv('OUTBOX_CONSUMER_MAX_RECEIVE_COUNT', '1000')
   const messages = new Map<string, Queued>()
   const state = {
@@ -69,13 +83,13 @@ export function setUpHolding(sqs: AwsClientStub<SQSClient>, table: Table = memor
     .callsFake((sent) => state.deadReasons.push(sent.MessageAttributes.reason.StringValue))
 
   const clock = { now: () => START + state.now * 1000, sleep: async () => undefined }
-  const handle = (event: today.ConsumedEvent): void => {
+  const handle = (event: ConsumedEvent, _tx: unknown): void => {
     const name = `${event.aggregateId}${event.aggregateVersion}`
-    state.runs.push({ name, at: state.now, isLastTry: today.deliveryOf(event).isLastTry })
+    state.runs.push({ name, at: state.now, isLastTry: deliveryOf(event).isLastTry })
     state.before(name)
     state.handled.push(`${name} ${event.order}`)
   }
-  let handler: today.ConsumerHandler
+  let handler: ConsumerHandler
 
   async function deliver(messageId: string, message: Queued): Promise<void> {
     state.now = message.visibleAt
@@ -91,17 +105,15 @@ export function setUpHolding(sqs: AwsClientStub<SQSClient>, table: Table = memor
 
   return Object.assign(state, {
     clock,
-    deploy({ start, isOutdated, code = today }: Deployment): void {
-      handler = code.createConsumer({
-        name: 'ledger',
-        clock,
-        random: seededRandom(1),
-        inbox: { effects: 'transaction', ...table },
-        allEventsOf: 'Order',
-        hold: start && { start, deadlineSeconds: DAY + 6360, retrySeconds: 10 },
-        events: [isOutdated ? code.on(orderMoved, handle) : code.on(orderPaid, handle)],
-        onUnknown: 'fail',
-      })
+    deploy({ start, isOutdated }: Deployment): void {
+      const event: ConsumedDefinition = isOutdated ? orderMoved : orderPaid
+      const order = start === undefined ? 'report' : ORDERS[start]
+      const ledger = defineConsumer('ledger', { events: [event], effects: 'transaction', order })
+      handler = createConsumer(
+        ledger,
+        { [event.type]: handle },
+        { client: table.client, clock, random: seededRandom(1), onUnknown: 'fail' },
+      )
     },
     /** Sends events such as `a2`: version 2 of aggregate `a`. */
     send(...names: string[]): void {

@@ -5,6 +5,7 @@ import { eventBridgeEvent } from '../../../lib/testing/index.js'
 import { chunk } from '../../../lib/util/collections.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { HISTORY_CONSUMERS } from '../history-consumers.js'
 import { happened, historyFunction } from '../set-up-cloud.js'
 
 it('a holding consumer drains a reversed backlog in one go, and `outbox skip` moves it over a gap and back', async () => {
@@ -18,11 +19,15 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
     {},
     {},
     (stack, outbox) => {
-      const handler = historyFunction(stack, 'Handler', { HOLDS: 'true' })
-      const consumer = outbox.addConsumer('Orders', { handler, allEventsOf: 'Thing', inbox: true, hold: {} })
+      const handler = historyFunction(stack, 'Handler', 'Holding')
+      const consumer = outbox.addConsumer(HISTORY_CONSUMERS.Holding, {
+        handler,
+        id: 'Orders',
+        consumerName: 'Orders',
+      })
       consumer.inboxTable?.grant(handler, 'dynamodb:UpdateItem')
       for (const id of ['Skipper', 'Operator']) {
-        const role = historyFunction(stack, id, {})
+        const role = historyFunction(stack, id, 'Standard')
         outbox.grantOperate(role)
         consumer.grantOperate(role)
         if (id === 'Skipper') consumer.grantSkip(role)

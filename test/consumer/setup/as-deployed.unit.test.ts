@@ -1,10 +1,10 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, defineConsumer, Outbox } from '../../../lib/index.js'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { type ConsumerDefinition, createConsumer, defineConsumer, Outbox } from '../../../lib/index.js'
 import { RecordedTable } from '../../../lib/testing/recorded-table.js'
 import { orderPaid, payment } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
 import { thrownBy } from '../../support/thrown-by.js'
-import { eventBatch, stubRetryVariables } from '../set-up.js'
+import { eventBatch, failures, stubRetryVariables } from '../set-up.js'
 
 const output = capturedOutput()
 afterEach(() => vi.unstubAllEnvs())
@@ -15,13 +15,14 @@ const cache = defineConsumer('Cache', { events, effects: 'repeatable' })
 const shipping = defineConsumer('Shipping', { events, effects: 'transaction' })
 const ordered = defineConsumer('Shipping', { events, effects: 'transaction', order: 'fromFirst' })
 
-function deployWith(variables: Record<string, string>): void {
+function deployWith({ name }: ConsumerDefinition, variables: Record<string, string> = {}): void {
+  vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', name)
   vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
   vi.stubEnv('OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN', 'arn:aws:sqs:us-east-1:111122223333:queue')
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
 }
 
-const inbox = { OUTBOX_INBOX_TABLE_NAME: 'inbox', OUTBOX_INBOX_TTL_SECONDS: '60' }
+const inbox = { OUTBOX_INBOX_TABLE_NAME: 'inbox', OUTBOX_INBOX_EFFECTS: 'transaction' }
 
 describe('a definition under a construct that was deployed differently', () => {
   it.each([
@@ -31,37 +32,38 @@ describe('a definition under a construct that was deployed differently', () => {
     ['no waiting', ordered, inbox, 'order'],
     ['waiting that it would not do', shipping, { ...inbox, OUTBOX_HOLD_DEADLINE_SECONDS: '60' }, 'order'],
   ])('refuses to start with %s', (_, definition, variables, path) => {
-    deployWith(variables)
+    deployWith(definition, variables)
     const error = thrownBy(() => createConsumer(definition, handlers))
     expect(error.details.path).toBe(path)
     expect(error.message).toContain('pass the same definition')
   })
 
   it('refuses to start under the construct of another definition', () => {
-    deployWith({ OUTBOX_CONSUMER_DEFINITION: 'Search', OUTBOX_CONSUMER_NAME: 'Cache' })
+    deployWith(cache, { OUTBOX_CONSUMER_DEFINITION: 'Search', OUTBOX_CONSUMER_NAME: 'Cache' })
     expect(thrownBy(() => createConsumer(cache, handlers)).message).toMatch(
       /to be `Search`.*got `Cache`: pass the same definition/,
     )
   })
 
   it('starts under its own definition, whatever the consumer is named', () => {
-    deployWith({ OUTBOX_CONSUMER_DEFINITION: 'Cache', OUTBOX_CONSUMER_NAME: 'former-name' })
+    deployWith(cache, { OUTBOX_CONSUMER_NAME: 'former-name' })
     expect(createConsumer(cache, handlers)).toBeTypeOf('function')
   })
 
-  it("starts under the older form's inbox, which does not name its effects", () => {
-    deployWith(inbox)
-    expect(createConsumer(shipping, handlers)).toBeTypeOf('function')
+  it('refuses to start under a construct that names no definition', () => {
+    deployWith(shipping, inbox)
+    vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', undefined)
+    expect(thrownBy(() => createConsumer(shipping, handlers)).details.path).toBe('definition.name')
   })
 
   it('warns at its start if it has no retries', async () => {
-    deployWith({})
+    deployWith(cache)
     await createConsumer(cache, handlers)(eventBatch(payment('a')))
     expect(output()).toMatch(/"level":"WARN".*deployed without retries/)
   })
 
   it('does not warn if it has them', async () => {
-    deployWith({})
+    deployWith(cache)
     stubRetryVariables()
     await createConsumer(cache, handlers)(eventBatch(payment('a')))
     expect(output()).not.toContain('deployed without retries')
@@ -71,9 +73,32 @@ describe('a definition under a construct that was deployed differently', () => {
     [{}, 'Cache'],
     [{ OUTBOX_CONSUMER_NAME: 'former-name' }, 'former-name'],
   ])('with %j, is named %s', async (variables, name) => {
-    deployWith(variables)
+    deployWith(cache, variables)
     await createConsumer(cache, handlers)(eventBatch(payment('a')))
     expect(output()).toContain(`"service":"${name}"`)
+  })
+})
+
+describe('a definition in a function that no construct has connected', () => {
+  beforeEach(() => void vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand'))
+
+  it('handles events, and warns that it has no retries', async () => {
+    const OrderPaid = vi.fn()
+    expect(await createConsumer(cache, { OrderPaid })(eventBatch(payment('a')))).toEqual(failures())
+    expect(OrderPaid).toHaveBeenCalledOnce()
+    expect(output()).toMatch(/"level":"WARN".*deployed without retries/)
+  })
+
+  it("needs only the table's name for an inbox", () => {
+    vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
+    expect(createConsumer(shipping, handlers)).toBeTypeOf('function')
+  })
+
+  it('refuses an order that waits, because it has no queue to hold an event in', () => {
+    vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
+    const error = thrownBy(() => createConsumer(ordered, handlers))
+    expect(error.details.path).toBe('order')
+    expect(error.message).toContain('`addConsumer`')
   })
 })
 
@@ -83,7 +108,7 @@ describe('a write without a table name, in a consumer with an outbox', () => {
     ["an inbox in the outbox's table", 'shop', 'true', ['shop']],
     ['an inbox in another table of yours', 'shipments', 'true', []],
   ])('beside %s, goes to the only table that it can mean', async (_, inboxTable, isShared, tables) => {
-    deployWith({ OUTBOX_INBOX_TABLE_NAME: inboxTable })
+    deployWith(shipping, { ...inbox, OUTBOX_INBOX_TABLE_NAME: inboxTable })
     vi.stubEnv('OUTBOX_INBOX_IS_SHARED', isShared)
     const { client, writes } = new RecordedTable({
       tableName: inboxTable,

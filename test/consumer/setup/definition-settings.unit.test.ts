@@ -36,6 +36,16 @@ const saveVersion: ConsumerHandlers<typeof ordered> = {
 const savedBy = ({ writes }: { writes: readonly unknown[] }) =>
   writes.map((write) => /"pk":"([^"]+)"/.exec(JSON.stringify(write))?.[1])
 
+it.each([
+  ['createConsumer', createConsumer],
+  ['createConsumerWithoutInbox', createConsumerWithoutInbox],
+  ['recordConsumer', recordConsumer],
+])('`%s` refuses options in place of a definition, and says how to move a deployed consumer', (_, create) => {
+  const error = thrownBy(() => Reflect.apply(create, undefined, [{ name: 'Shipping', events }]))
+  expect([error.code, error.details.path]).toEqual(['INVALID_CONFIGURATION', 'definition'])
+  expect(error.message).toMatch(/`defineConsumer`.*0\.16\.0.*construct ID and its name/)
+})
+
 describe('the effects of a definition', () => {
   it('commits the writes of a duplicate once', async () => {
     const { deliver, writes } = recordConsumer(shipping, {
@@ -199,7 +209,7 @@ describe('the handlers of a definition', () => {
     ['an extra handler', [cache, { ...handlers, Other: nothing }], 'handlers.Other', "definition's `events`"],
     ["an extra '*'", [cache, { ...handlers, '*': nothing }], 'handlers.*', 'set `allEvents`'],
     ['`tx` without a transaction', [mail, saveVersion], 'handlers.OrderPaid', "`effects: 'transaction'`"],
-    ['an option of the older form', [cache, handlers, { inbox: {} }], 'inbox', 'the options are outbox'],
+    ['an unknown option', [cache, handlers, { inbox: {} }], 'inbox', 'the options are outbox'],
     ['an outbox without a transaction', [mail, handlers, { outbox: {} }], 'outbox', "'transaction'"],
     ['an outbox that is none', [shipping, handlers, { outbox: true }], 'outbox', 'fromEnvironment'],
     ['a client without an inbox', [cache, handlers, { client: {} }], 'client', 'no inbox'],
@@ -211,18 +221,23 @@ describe('the handlers of a definition', () => {
       "'*'",
     ],
     ['text for a flag', [cache, handlers, { logErrorMessages: 'no' }], 'logErrorMessages', 'true or false'],
-    ['a wrong common option', [cache, handlers, { concurrency: 0 }], 'concurrency', 'from 1'],
+    ['options that are no object', [cache, handlers, '5'], 'options', 'got `5` (string)'],
+    ['an unknown `onUnknown`', [cache, handlers, { onUnknown: 'drop' }], 'onUnknown', "'fail' or 'ignore'"],
+    ['an unknown `onReplay`', [cache, handlers, { onReplay: 'drop' }], 'onReplay', "'handle' or 'ignore'"],
+    ['an `onError` that is no function', [cache, handlers, { onError: 'log' }], 'onError', 'be a function'],
+    ['a signer without functions', [cache, handlers, { contextSigner: {} }], 'contextSigner', '`verify`'],
+    ['`concurrency: 0`', [cache, handlers, { concurrency: 0 }], 'concurrency', 'from 1 to 100'],
+    ['`concurrency: 101`', [cache, handlers, { concurrency: 101 }], 'concurrency', 'from 1 to 100'],
+    [
+      'text for `reportBatchItemFailures`',
+      [cache, handlers, { reportBatchItemFailures: 'false' }],
+      'reportBatchItemFailures',
+      'true or false',
+    ],
   ])('refuses %s at the start, and names the fix', (_, given, path, fix) => {
     const error = thrownBy(() => Reflect.apply(createConsumer, undefined, given))
     expect(error.details.path).toBe(path)
     expect(error.message).toContain(fix)
-  })
-
-  it('refuses to run effects that need an inbox without one', () => {
-    // @ts-expect-error
-    expect(thrownBy(() => createConsumerWithoutInbox(mail, handlers)).message).toContain(
-      'use `createConsumer`',
-    )
   })
 
   it('refuses to record the Lambda handler in place of the handlers', () => {

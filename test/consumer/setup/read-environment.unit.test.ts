@@ -1,101 +1,71 @@
-import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer } from '../../../lib/consumer/create-consumer.js'
-import { on } from '../../../lib/consumer/message/subscription.js'
-import type { ConsumerOptions } from '../../../lib/consumer/setup/consumer-options.js'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { holdSettings, inboxTable } from '../../../lib/consumer/setup/read-environment.js'
+import { createConsumer, defineConsumer } from '../../../lib/index.js'
 import { orderPaid } from '../../support/events.js'
 import { thrownBy } from '../../support/thrown-by.js'
+import { DAY, stubHoldVariables, stubInboxVariables } from '../set-up.js'
 
-const subscription = on(orderPaid, () => undefined)
-const valid = { name: 'c', events: [subscription] }
-const inbox = { effects: 'transaction', tableName: 't' } as const
-const hold = {
-  start: 'here',
-  deadlineSeconds: 60,
-  retrySeconds: 5,
-  queueUrl: 'q',
-  deadLetterQueueUrl: 'd',
-} as const
-const holding = { ...valid, inbox, allEventsOf: 'Order', hold }
+const ledger = defineConsumer('Ledger', { events: [orderPaid], effects: 'transaction', order: 'fromHere' })
+const start = () => createConsumer(ledger, { OrderPaid: () => undefined })
 
-const create = (options: unknown) => createConsumer(options as ConsumerOptions as never)
+afterEach(() => vi.unstubAllEnvs())
 
-afterEach(() => {
-  vi.unstubAllEnvs()
-})
-
-describe('createConsumer in a deployed function', () => {
-  it("reads the name, inbox and hold from the construct's variables", () => {
-    for (const [name, value] of Object.entries({
-      OUTBOX_CONSUMER_NAME: 'c',
-      OUTBOX_CONSUMER_QUEUE_URL: 'q',
-      OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: 'd',
-      OUTBOX_INBOX_TABLE_NAME: 't',
-      OUTBOX_INBOX_PARTITION_KEY: 'id',
-      OUTBOX_INBOX_SORT_KEY: '',
-      OUTBOX_INBOX_TTL_ATTRIBUTE: 'ttl',
-      OUTBOX_INBOX_TTL_SECONDS: '3024000',
-      OUTBOX_HOLD_DEADLINE_SECONDS: '900',
-      OUTBOX_HOLD_RETRY_SECONDS: '10',
-    }))
-      vi.stubEnv(name, value)
-    const options = {
-      ...holding,
-      name: undefined,
-      inbox: { effects: 'transaction' },
-      hold: { start: 'here' },
-    }
-    expect(create(options)).toBeTypeOf('function')
-    vi.stubEnv('OUTBOX_HOLD_DEADLINE_SECONDS', 'soon')
-    expect(thrownBy(() => create(options)).details.path).toBe('hold.deadlineSeconds')
-  })
-
-  it.each<[string, Record<string, string>, unknown, string]>([
-    [
-      'has an inbox and the handler does not',
-      { OUTBOX_INBOX_EFFECTS: 'transaction' },
-      valid,
-      'inbox.effects',
-    ],
-    [
-      'has another kind of inbox than the handler',
-      { OUTBOX_INBOX_EFFECTS: 'outside' },
-      { ...valid, inbox },
-      'inbox.effects',
-    ],
-    [
-      'has `hold` and the handler does not',
-      { OUTBOX_INBOX_EFFECTS: 'transaction', OUTBOX_HOLD_DEADLINE_SECONDS: '900' },
-      { ...holding, hold: undefined },
-      'hold',
-    ],
-  ])('refuses to start if the construct %s', (_, variables, options, path) => {
-    for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value)
-    const error = thrownBy(() => create(options))
-    expect([error.code, error.details.path]).toEqual(['INVALID_CONFIGURATION', path])
-  })
-
-  it('explains how to test a consumer if the variables are missing', () => {
-    const { message } = thrownBy(() =>
-      createConsumer({ events: valid.events, inbox: { effects: 'transaction' } }),
-    )
-    expect(message).toMatch(/OUTBOX_CONSUMER_NAME.*got `undefined`\. /)
-    expect(message).toMatch(/module of their own.*`recordConsumer`.*docs\/testing\.md#a-consumer/)
-  })
-})
-
-describe('with `inbox: true` in the construct', () => {
-  const deployed = (inbox: unknown) => {
-    vi.stubEnv('OUTBOX_CONSUMER_NAME', 'c')
-    vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
-    vi.stubEnv('OUTBOX_INBOX_TTL_SECONDS', '3024000')
-    return createConsumer({ events: [on(orderPaid, () => undefined)], inbox: inbox as never })
+it("the inbox's table and the times of held events come from the construct's variables", () => {
+  const environment = {
+    OUTBOX_INBOX_TABLE_NAME: 't',
+    OUTBOX_INBOX_PARTITION_KEY: 'id',
+    OUTBOX_INBOX_SORT_KEY: '',
+    OUTBOX_INBOX_TTL_ATTRIBUTE: 'ttl',
+    OUTBOX_INBOX_TTL_SECONDS: '60',
+    OUTBOX_HOLD_DEADLINE_SECONDS: '900',
+    OUTBOX_HOLD_RETRY_SECONDS: '10',
   }
+  expect(inboxTable(environment)).toEqual({
+    tableName: 't',
+    keys: { partitionKey: 'id' },
+    ttlAttribute: 'ttl',
+    ttlSeconds: 60,
+  })
+  expect(holdSettings(environment)).toEqual({ deadlineSeconds: 900, retrySeconds: 10 })
+})
 
-  it.each(['transaction', 'outside'])('the handler may choose %s effects', (effects) => {
-    expect(() => deployed({ effects })).not.toThrow()
+it("only the name of the inbox's table has no default", () => {
+  expect(inboxTable({ OUTBOX_INBOX_TABLE_NAME: 't' })).toEqual({
+    tableName: 't',
+    keys: { partitionKey: 'pk', sortKey: 'sk' },
+    ttlAttribute: 'expiresAt',
+    ttlSeconds: 35 * DAY,
+  })
+})
+
+describe('an ordered consumer', () => {
+  beforeEach(() => {
+    stubInboxVariables({ tableName: 't' })
+    stubHoldVariables(900, 10)
   })
 
-  it('a handler without an inbox is an error, because it would skip no duplicates', () => {
-    expect(thrownBy(() => deployed(undefined)).details.path).toBe('inbox')
+  it('starts with all of its variables', () => {
+    expect(start()).toBeTypeOf('function')
   })
+
+  it.each([
+    ['OUTBOX_INBOX_TABLE_NAME', undefined],
+    ['OUTBOX_INBOX_TTL_SECONDS', '0'],
+    ['OUTBOX_INBOX_TTL_SECONDS', '0.5'],
+    ['OUTBOX_HOLD_DEADLINE_SECONDS', undefined],
+    ['OUTBOX_HOLD_DEADLINE_SECONDS', 'soon'],
+    ['OUTBOX_HOLD_RETRY_SECONDS', '3601'],
+    ['OUTBOX_CONSUMER_QUEUE_URL', undefined],
+    ['OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL', ''],
+  ])('refuses to start if %s is %j', (variable, value) => {
+    vi.stubEnv(variable, value)
+    const error = thrownBy(start)
+    expect([error.code, error.details.path]).toEqual(['INVALID_CONFIGURATION', variable])
+  })
+})
+
+it('`createConsumer` explains how to test a consumer if the variables are missing', () => {
+  const { message } = thrownBy(start)
+  expect(message).toMatch(/OUTBOX_INBOX_TABLE_NAME.*got `undefined`\. /)
+  expect(message).toMatch(/module of their own.*`recordConsumer`.*docs\/testing\.md#a-consumer/)
 })
