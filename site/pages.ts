@@ -10,10 +10,8 @@ export const read = (path: string): string => readFileSync(ROOT + path, 'utf8')
 const isMarkdown = (path: string): boolean => path.endsWith('.md')
 export const routeOf = (path: string): string => `/${path.replace(/\.md$/, '')}`
 
-const OLDER_RELEASES = 'docs/older-releases.md'
-
-/** The README is also the home page, and would be found twice. Old upgrade steps would hide today's answers. */
-const NOT_SEARCHED: readonly string[] = ['README.md', OLDER_RELEASES].map(routeOf)
+/** The README is also the home page, and would be found twice. */
+const NOT_SEARCHED: readonly string[] = ['README.md'].map(routeOf)
 
 export const repositoryPages: RspressPlugin = {
   name: 'repository-pages',
@@ -59,9 +57,7 @@ function sourcePage(path: string): string {
 
 /** All pages, except the old upgrade steps, and those that only keep an earlier release's links alive. */
 export function listedPages(): string[] {
-  return findFiles().filter(
-    (path) => isMarkdown(path) && path !== OLDER_RELEASES && !titleOf(path).endsWith(' has moved'),
-  )
+  return findFiles().filter((path) => isMarkdown(path) && !titleOf(path).endsWith(' has moved'))
 }
 
 export function titleOf(path: string): string {

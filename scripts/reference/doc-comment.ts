@@ -18,17 +18,12 @@ export function docComment(node: Node): DocComment {
   return { text: [...earlier, text].filter((paragraph) => paragraph !== '').join('\n\n'), facts, examples }
 }
 
-/** Whether the declaration's own comment has this tag. The tags of its overloads don't count. */
-export function hasTag(node: Node, name: 'deprecated' | 'internal'): boolean {
+/** Whether the declaration's comment has the tag `@internal`. */
+export function isInternal(node: Node): boolean {
   return (
     Node.isJSDocable(node) &&
-    node.getJsDocs().some((doc) => doc.getTags().some((tag) => tag.getTagName() === name))
+    node.getJsDocs().some((doc) => doc.getTags().some((tag) => tag.getTagName() === 'internal'))
   )
-}
-
-/** The overloads that users should call. Their deprecated neighbours are left out of the reference. */
-export function currentOverloads<Overload extends Node>(node: { getOverloads(): Overload[] }): Overload[] {
-  return node.getOverloads().filter((overload) => !hasTag(overload, 'deprecated'))
 }
 
 function commentOf(doc: JSDoc): DocComment {
@@ -39,7 +34,6 @@ function commentOf(doc: JSDoc): DocComment {
     text: textOf(doc),
     examples: of('example'),
     facts: [
-      ...of('deprecated').map((text) => `**Deprecated.** ${text}`),
       ...of('experimental').map(() => '**Experimental**'),
       ...tags.filter(Node.isJSDocParameterTag).map((tag) => `\`${tag.getName()}\`: ${textOf(tag)}`),
       ...of('returns').map((text) => `Returns ${text}`),
@@ -51,8 +45,8 @@ function commentOf(doc: JSDoc): DocComment {
 
 /** The last doc comment above the node, or above each of its overloads. */
 function docsOf(node: Node): JSDoc[] {
-  const overloads =
-    Node.isFunctionDeclaration(node) || Node.isMethodDeclaration(node) ? currentOverloads<Node>(node) : []
+  const overloads: Node[] =
+    Node.isFunctionDeclaration(node) || Node.isMethodDeclaration(node) ? node.getOverloads() : []
   const documented = Node.isVariableDeclaration(node) ? node.getVariableStatement() : node
   return (overloads.length > 0 ? overloads : [documented]).flatMap((each) =>
     Node.isJSDocable(each) ? each.getJsDocs().slice(-1) : [],

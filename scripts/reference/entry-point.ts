@@ -1,7 +1,6 @@
 import type { ExportDeclaration, SourceFile } from 'ts-morph'
 import { Node } from 'ts-morph'
 import type { Declaration, Declarations } from './declarations.js'
-import { hasTag } from './doc-comment.js'
 
 export interface PublicName {
   readonly name: string
@@ -42,26 +41,6 @@ export function readEntryPoint(name: string, file: SourceFile, declarations: Dec
         .trim() ?? '',
     sections: [...sections].map(([title, names]) => ({ title, names: readingOrder(names) })),
   }
-}
-
-/** Takes the deprecated exports out of their entry points, and adds one page for all of them. */
-export function withDeprecatedApart(entryPoints: readonly EntryPoint[]): EntryPoint[] {
-  const isDeprecated = ({ declaration }: PublicName): boolean => hasTag(declaration, 'deprecated')
-  const filled = (sections: readonly Section[]): Section[] => sections.filter(({ names }) => names.length > 0)
-  const current = entryPoints.map(({ sections, ...entryPoint }) => ({
-    ...entryPoint,
-    sections: filled(
-      sections.map(({ title, names }) => ({ title, names: names.filter((name) => !isDeprecated(name)) })),
-    ),
-  }))
-  const sections = entryPoints.map(({ name, sections }) => ({
-    title: name,
-    names: sections.flatMap(({ names }) => names.filter(isDeprecated)),
-  }))
-  const about =
-    'The [older form](../older-consumers.md#the-older-form) of a consumer, without a definition. It keeps working, and so do the ' +
-    'overloads of `createConsumer`, `recordConsumer` and `OutboxConsumer` that take these types.'
-  return [...current, { name: 'Deprecated', page: 'deprecated.md', about, sections: filled(sections) }]
 }
 
 /** `// Title` above the first export of a section. */

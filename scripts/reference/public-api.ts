@@ -1,7 +1,7 @@
 import GithubSlugger from 'github-slugger'
 import { Node, type SourceFile } from 'ts-morph'
 import { type Declaration, Declarations } from './declarations.js'
-import { type EntryPoint, readEntryPoint, withDeprecatedApart } from './entry-point.js'
+import { type EntryPoint, readEntryPoint } from './entry-point.js'
 
 export interface Place {
   /** File name. */
@@ -17,10 +17,8 @@ export class PublicApi {
 
   /** @param files the `index.ts` of each path that users import */
   constructor(files: Readonly<Record<string, string>>) {
-    this.entryPoints = withDeprecatedApart(
-      Object.entries(files).map(([name, path]) =>
-        readEntryPoint(name, this.#declarations.file(path), this.#declarations),
-      ),
+    this.entryPoints = Object.entries(files).map(([name, path]) =>
+      readEntryPoint(name, this.#declarations.file(path), this.#declarations),
     )
     for (const { name, page, sections } of this.entryPoints) {
       const slugger = new GithubSlugger()

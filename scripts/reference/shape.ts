@@ -1,5 +1,5 @@
 import { type ClassMemberTypes, Node, Scope, type TypeElementTypes } from 'ts-morph'
-import { currentOverloads, hasTag } from './doc-comment.js'
+import { isInternal } from './doc-comment.js'
 import type { PublicApi } from './public-api.js'
 
 export type Member = TypeElementTypes | ClassMemberTypes
@@ -22,7 +22,7 @@ export function shapeOf(node: Node, api: PublicApi): Shape | undefined {
     const own = shape(
       node
         .getMembers()
-        .flatMap(signaturesOf)
+
         .toSorted((a, b) => rank(a) - rank(b)),
     )
     return merge(base === undefined ? [own] : [own, baseShape(base, api)])
@@ -66,12 +66,6 @@ function shape(members: readonly Member[]): Shape {
   return { bases: [], members: members.filter(isPublic), choices: [] }
 }
 
-/** Users cannot call the signature that implements a constructor's overloads. */
-function signaturesOf(member: ClassMemberTypes): ClassMemberTypes[] {
-  const overloads = Node.isConstructorDeclaration(member) ? currentOverloads(member) : []
-  return overloads.length > 0 ? overloads : [member]
-}
-
 /** Constructors and static members come first. */
 function rank(member: ClassMemberTypes): number {
   if (Node.isConstructorDeclaration(member)) return 0
@@ -80,7 +74,7 @@ function rank(member: ClassMemberTypes): number {
 
 function isPublic(member: Member): boolean {
   // An `@internal` member is meant for this package only, although TypeScript lets anyone call it.
-  if (memberName(member).startsWith('#') || hasTag(member, 'internal')) return false
+  if (memberName(member).startsWith('#') || isInternal(member)) return false
   // A property that can have no value only excludes a member of another type, so it is not documented.
   if (Node.isPropertySignature(member) && /^(never|undefined)$/.test(member.getTypeNode()?.getText() ?? ''))
     return false

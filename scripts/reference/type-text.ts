@@ -9,7 +9,6 @@ import {
   type PropertySignature,
 } from 'ts-morph'
 import type { Declaration } from './declarations.js'
-import { currentOverloads } from './doc-comment.js'
 import type { PublicApi } from './public-api.js'
 import { type Member, memberName, shapeOf } from './shape.js'
 
@@ -143,7 +142,7 @@ export function signature(
   hasMembers: boolean,
 ): string | undefined {
   if (Node.isFunctionDeclaration(declaration)) {
-    const overloads = currentOverloads(declaration)
+    const overloads = declaration.getOverloads()
     return (overloads.length > 0 ? overloads : [declaration])
       .map((overload) => `function ${name}${text.call(overload)}`)
       .join('\n')

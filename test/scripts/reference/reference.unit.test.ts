@@ -19,20 +19,6 @@ describe('the API reference', () => {
     for (const [path, markdown] of pages) expect(readFileSync(path, 'utf8')).toBe(markdown)
   })
 
-  const headings = (page: string) => pages.get(`docs/reference/${page}.md`)?.match(/(?<=^### ).+/gm) ?? []
-
-  it("has exactly the older form's exports on the page of deprecated ones", () => {
-    const older = ['lib', 'lib/cdk', 'lib/testing'].flatMap((folder) => {
-      const [, statements = ''] = readFileSync(`${folder}/index.ts`, 'utf8').split(/\/\/ The older form.*/)
-      return [...statements.matchAll(/\{([^}]+)\}/g)].flatMap(([, names]) => names?.match(/\b(?!type\b)\w+/g))
-    })
-    expect(older).toContain('on')
-    expect(headings('deprecated').sort()).toEqual(older.sort())
-    expect(
-      ['serverless-outbox', 'cdk', 'testing'].flatMap(headings).filter((name) => older.includes(name)),
-    ).toEqual([])
-  })
-
   it.each([
     [
       'serverless-outbox',
