@@ -8,7 +8,7 @@ import { ENVIRONMENT } from './environment.js'
 export interface Subscribed {
   readonly eventTypes?: readonly string[]
   readonly aggregateTypes?: readonly string[]
-  /** The types that have a handler, or `*` for all. Only a definition says that. */
+  /** The types that have a handler, or `*` for all. */
   readonly handledTypes?: readonly string[] | '*'
 }
 

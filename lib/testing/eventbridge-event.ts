@@ -12,7 +12,7 @@ export interface DeliveredAs {
   /** How many events the transaction held for this aggregate. @default 1 */
   readonly eventCount?: number
   /**
-   * How many earlier events have the same `aggregateVersion`. `hold` needs it to tell transactions apart.
+   * How many earlier events have the same `aggregateVersion`. An ordered consumer needs it to tell transactions apart.
    * @default - left out, as for the first event of a version
    */
   readonly versionIndex?: number

@@ -111,7 +111,7 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: 'refusing to commit while an inner `run` is working',
     file: 'lib/outbox/joined-work.ts',
-    text: 'joined.pending > 0',
+    text: 'pending > 0',
     instead: 'false',
     killedBy: 'test/outbox/unit-of-work.unit.test.ts',
   },
