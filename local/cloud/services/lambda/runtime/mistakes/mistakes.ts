@@ -97,7 +97,7 @@ export function warnOfMistakes(
     if (transaction?.state === 'running') {
       if (effect?.isUnkeyed) report('OUTBOX_CALL_IN_TRANSACTION', effect.name)
       transaction.calls.push(...findItemReads(call))
-      const readBack = findReadBack(call, transaction.message.userWrites?.() ?? [])
+      const readBack = findReadBack(call, transaction.message.userWrites())
       if (readBack !== undefined) report('HINT_READ_AFTER_WRITE', readBack)
     }
     if (handler?.state === 'running' && call.method === 'GET') return noteLookUp(handler, call.host)
@@ -163,5 +163,5 @@ function checkReads({ message, calls: reads }: TransactionRun, report: Report): 
 
 /** A transaction from which a server has responded may only read. */
 function checkResponse({ message }: TransactionRun, response: string, report: Report): void {
-  if (message.userWrites?.().length || message.hasEvents?.()) report('OUTBOX_EARLY_RESPONSE', response)
+  if (message.userWrites().length > 0 || message.hasEvents()) report('OUTBOX_EARLY_RESPONSE', response)
 }

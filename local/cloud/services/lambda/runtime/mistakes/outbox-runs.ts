@@ -9,8 +9,8 @@ export interface RunMessages {
   readonly transaction: {
     readonly userActions: () => readonly UserAction[]
     readonly hasRead: () => boolean
-    readonly userWrites?: () => readonly UserAction[]
-    readonly hasEvents?: () => boolean
+    readonly userWrites: () => readonly UserAction[]
+    readonly hasEvents: () => boolean
   }
 }
 
