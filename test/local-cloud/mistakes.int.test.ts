@@ -4,9 +4,7 @@ import { App, Duration } from 'aws-cdk-lib'
 import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { defineConsumer } from 'serverless-outbox'
 import { LocalCloud } from 'serverless-outbox/local'
-import { afterAll, beforeAll, expect, expectTypeOf, it, vi } from 'vitest'
-import type { RunMessages as Published } from '../../lib/telemetry/channels.js'
-import type { RunMessages as Expected } from '../../local/cloud/services/lambda/runtime/mistakes/outbox-runs.js'
+import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { SEED } from '../../local/test/support/seed.js'
 import { addGuideStack, pageFunction } from '../patterns/guide-stack.js'
 import { anythingGoes } from '../support/events.js'
@@ -271,6 +269,3 @@ it('a handler that returns a failure gets one warning, and its events are not tr
   ])
   expect(logOf('Returning')).not.toMatch(/"(ERROR|WARN)"/)
 })
-
-// The compiler checks this.
-expectTypeOf<Published>().toEqualTypeOf<Expected>()

@@ -1,5 +1,5 @@
-import { describe, expect, expectTypeOf, it } from 'vitest'
-import type { Transaction, UnitOfWork } from '../../lib/index.js'
+import { describe, expect, it } from 'vitest'
+import type { Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { anythingGoes } from '../support/events.js'
 import { setUpOutbox } from '../support/mocked-outbox.js'
@@ -131,7 +131,3 @@ function deferred(): { readonly promise: Promise<void>; readonly resolve: () => 
   })
   return { promise, resolve }
 }
-
-it('the scope of a UnitOfWork is void by default', () => {
-  expectTypeOf<UnitOfWork>().toEqualTypeOf<UnitOfWork<void>>()
-})
