@@ -1,7 +1,7 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { createConsumer, defineEvent, type EventDefinition, on } from '../../lib/index.js'
+import { createConsumer, defineConsumer, defineEvent, type EventDefinition } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { capturedOutput, emittedWarnings } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
@@ -9,23 +9,39 @@ import { type Field, LIBRARIES, NOON, toCents, toDate, toEuros, toIso } from '..
 
 const output = capturedOutput()
 const nodeWarnings = emittedWarnings()
-const warnings = () => output().match(/"WARN"/g)?.length ?? 0
 
 type Options = Partial<Pick<EventDefinition, 'version' | 'upcast' | 'transforms'>>
 const define = (schema: StandardSchemaV1, options?: Options) =>
   defineEvent('Paid', { version: 1, aggregateType: 'Order', schema, ...options })
 const nextVersion = { version: 2, upcast: (data: unknown) => data }
+const consumerOf = (paid: EventDefinition<'Paid'>) =>
+  defineConsumer('Payments', { events: [paid], effects: 'repeatable' })
 
 /** Returns the data that the handler gets, and checks that a delivery, a replay and a bare detail all give the same. */
-async function handlerGets(writer: StandardSchemaV1, data: unknown, consumer: EventDefinition) {
+async function handlerGets(writer: StandardSchemaV1, data: unknown, consumer: EventDefinition<'Paid'>) {
   const event = define(writer).create({ aggregateId: '1', data })
   const got: unknown[] = []
-  const events = [on(consumer, ({ data }) => void got.push(data))]
-  await recordConsumer({ events }).deliver(event)
+  const handlers = { Paid: ({ data }: { data: unknown }) => void got.push(data) }
+  await recordConsumer(consumerOf(consumer), handlers).deliver(event)
   const bodies = [eventBridgeEvent(event, { isReplay: true }), eventBridgeEvent(event).detail]
-  await createConsumer({ name: 'c', events })(sqsEvent(bodies))
+  await createConsumer(consumerOf(consumer), handlers)(sqsEvent(bodies))
   expect(got).toEqual([got[0], got[0], got[0]])
   return got[0]
+}
+
+/** Checks that the event is refused. Then returns the data that the handler gets once `transforms` is set. */
+async function handlerGetsOnlyWith(
+  transforms: Options['transforms'],
+  writer: StandardSchemaV1,
+  data: unknown,
+  consumer: EventDefinition<'Paid'>,
+) {
+  await expect(handlerGets(writer, data, consumer)).rejects.toMatchObject({
+    code: 'INVALID_EVENT',
+    message: expect.stringMatching(/`Paid`.*Set `transforms`/),
+    details: { path: 'transforms' },
+  })
+  return handlerGets(writer, data, { ...consumer, transforms })
 }
 
 describe.each(LIBRARIES)('%s', (_, object) => {
@@ -47,52 +63,55 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     ]
 
     it.each(own)(
-      'runs, with a warning if it would change its own result: %s',
+      "needs `transforms: 'consumer'` if it would change its own result: %s",
       async (_, field, published, x) => {
         const consumer = define(object({ x: field }))
-        expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
-        expect(warnings()).toBe(1)
+        expect(
+          await handlerGetsOnlyWith('consumer', object({ x: field[0] }), { x: published }, consumer),
+        ).toEqual({ x })
       },
     )
 
-    it('runs with a warning if its result is only too long for another run', async () => {
+    it("needs `transforms: 'consumer'` if its result is only too long for another run", async () => {
       const prefixed = (id: string) => {
         if (id.length > 10) throw new RangeError('Too long')
         return `CUST#${id}`
       }
       const consumer = define(object({ x: ['string', prefixed] }))
-      const got = await handlerGets(object({ x: 'string' }), { x: 'CUST#7' }, consumer)
+      const got = await handlerGetsOnlyWith('consumer', object({ x: 'string' }), { x: 'CUST#7' }, consumer)
       expect(got).toEqual({ x: 'CUST#CUST#7' })
-      expect(warnings()).toBe(1)
     })
 
     it.each(own)("runs after `upcast` with `transforms: 'consumer'`: %s", async (_, field, published, x) => {
       const consumer = define(object({ x: field }), { ...nextVersion, transforms: 'consumer' })
       expect(await handlerGets(object({ x: field[0] }), { x: published }, consumer)).toEqual({ x })
-      expect(warnings()).toBe(0)
     })
 
-    it('runs with a warning when the writer transforms another field', async () => {
+    it("needs `transforms: 'consumer'` when the writer transforms another field", async () => {
       const consumer = define(object({ total: 'number', at: ['string', (at: string) => `on ${at}`] }))
-      expect(await handlerGets(inCents, five, consumer)).toEqual({ total: 500, at: `on ${NOON}` })
-      expect(warnings()).toBe(1)
+      expect(await handlerGetsOnlyWith('consumer', inCents, five, consumer)).toEqual({
+        total: 500,
+        at: `on ${NOON}`,
+      })
     })
 
-    it("is skipped with one warning if it changes the same field as the writer's", async () => {
-      expect(await handlerGets(inCents, five, define(inEuros))).toEqual({ total: 500, at: NOON })
-      expect(warnings()).toBe(1)
-      expect(output()).toContain('Set `transforms`')
+    it("needs `transforms` if it changes the same field as the writer's, and 'writer' skips it", async () => {
+      expect(await handlerGetsOnlyWith('writer', inCents, five, define(inEuros))).toEqual({
+        total: 500,
+        at: NOON,
+      })
     })
 
     it("runs on the writer's field with `transforms: 'consumer'`", async () => {
       expect(await handlerGets(inCents, five, define(inEuros, { transforms: 'consumer' }))).toEqual(five)
-      expect(warnings()).toBe(0)
     })
 
-    it("runs on the writer's field, with a warning, in a schema that returns a Date", async () => {
+    it("needs `transforms: 'consumer'` on the writer's field, even in a schema that returns a Date", async () => {
       const consumer = define(object({ total: ['number', toEuros], at: ['string', toDate] }))
-      expect(await handlerGets(inCents, five, consumer)).toEqual({ total: 5, at: new Date(NOON) })
-      expect(warnings()).toBe(1)
+      expect(await handlerGetsOnlyWith('consumer', inCents, five, consumer)).toEqual({
+        total: 5,
+        at: new Date(NOON),
+      })
     })
   })
 
@@ -101,12 +120,10 @@ describe.each(LIBRARIES)('%s', (_, object) => {
 
     it('does not run again', async () => {
       expect(await handlerGets(inCents, five, define(inCents))).toEqual({ total: 500, at: NOON })
-      expect(warnings()).toBe(0)
     })
 
     it('does not run again when the consumer reads another field as a Date', async () => {
       expect(await handlerGets(inCents, five, define(inCentsWithDate))).toEqual(withDate)
-      expect(warnings()).toBe(0)
     })
 
     it('does not run again when the consumer leaves out another field that the writer transforms', async () => {
@@ -114,17 +131,18 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       expect(await handlerGets(writer, { ...five, tip: 1 }, define(inCentsWithDate))).toEqual(withDate)
     })
 
-    it('does not run again after `upcast`', async () => {
-      expect(await handlerGets(inCents, five, define(inCents, nextVersion))).toEqual({ total: 500, at: NOON })
-      expect(await handlerGets(inCents, five, define(inCentsWithDate, nextVersion))).toEqual(withDate)
+    it("needs `transforms: 'writer'` after `upcast`, and does not run again", async () => {
+      const gets = (schema: StandardSchemaV1) =>
+        handlerGetsOnlyWith('writer', inCents, five, define(schema, nextVersion))
+      expect(await gets(inCents)).toEqual({ total: 500, at: NOON })
+      expect(await gets(inCentsWithDate)).toEqual(withDate)
     })
 
-    it('does not run again after `upcast` has renamed its field', async () => {
+    it("needs `transforms: 'writer'` after `upcast` has renamed its field, and does not run again", async () => {
       const writer = object({ sum: ['number', toCents] })
       const upcast = (data: unknown) => ({ total: (data as { sum: number }).sum, at: NOON })
-      expect(await handlerGets(writer, { sum: 5 }, define(inCentsWithDate, { version: 2, upcast }))).toEqual(
-        withDate,
-      )
+      const consumer = define(inCentsWithDate, { version: 2, upcast })
+      expect(await handlerGetsOnlyWith('writer', writer, { sum: 5 }, consumer)).toEqual(withDate)
     })
 
     it('does not run again if a third run would change nothing', async () => {
@@ -137,7 +155,6 @@ describe.each(LIBRARIES)('%s', (_, object) => {
         const consumer = define(inCentsWithDate, { ...options, transforms: 'writer' })
         expect(await handlerGets(plain, { total: 500, at: NOON }, consumer)).toEqual(withDate)
       }
-      expect(warnings()).toBe(0)
     })
   })
 
@@ -174,9 +191,11 @@ describe.each(LIBRARIES)('%s', (_, object) => {
     )
   })
 
-  it("a consumer's transform runs on the output of a writer whose schema rejects that output", async () => {
+  it("a consumer's transform needs `transforms: 'consumer'` if the writer's schema rejects its own output", async () => {
     const writer = object({ total: 'number', at: ['Date', toIso] })
-    expect(await handlerGets(writer, { total: 500, at: new Date(NOON) }, define(inEuros))).toEqual(five)
+    expect(
+      await handlerGetsOnlyWith('consumer', writer, { total: 500, at: new Date(NOON) }, define(inEuros)),
+    ).toEqual(five)
   })
 
   it('the error has the fix and no data if a shared transform throws on its own output', async () => {
@@ -202,12 +221,15 @@ describe("a consumer that builds on the writer's schema", () => {
     { price: 1, at: early },
   ]
 
-  it.each([{}, nextVersion])('can read dates in a list: %#', async (options) => {
-    expect(await handlerGets(lines, given, define(withDates, options))).toEqual([
-      { price: 200, at: new Date(late) },
-      { price: 100, at: new Date(early) },
-    ])
-  })
+  it.each<Options>([{}, { ...nextVersion, transforms: 'writer' }])(
+    'can read dates in a list: %#',
+    async (options) => {
+      expect(await handlerGets(lines, given, define(withDates, options))).toEqual([
+        { price: 200, at: new Date(late) },
+        { price: 100, at: new Date(early) },
+      ])
+    },
+  )
 
   it("applies its own trim to one field, without repeating the writer's transform of another", async () => {
     const consumer = define(line.extend({ at: z.string().trim() }))
@@ -231,10 +253,12 @@ describe("a consumer that builds on the writer's schema", () => {
     })
   })
 
-  it('gets the published value of a transform that gives another result on each run', async () => {
+  it("needs `transforms: 'writer'` for a transform that gives another result on each run", async () => {
     let runs = 0
     const counted = line.extend({ at: z.string().transform(() => `run ${++runs}`) })
-    expect(await handlerGets(counted, given[0], define(counted))).toEqual({ price: 200, at: 'run 1' })
+    const consumer = define(counted, { transforms: 'writer' })
+    expect(await handlerGets(counted, given[0], consumer)).toEqual({ price: 200, at: 'run 1' })
+    await expect(handlerGets(counted, given[0], define(counted))).rejects.toThrow('Set `transforms`')
   })
 
   it('gets the published values of a record with many keys', async () => {
@@ -242,19 +266,18 @@ describe("a consumer that builds on the writer's schema", () => {
     const priced = (price: number) =>
       Object.fromEntries(Array.from({ length: 500 }, (_, i) => [`sku${i}`, price]))
     expect(await handlerGets(prices, priced(1), define(prices))).toEqual(priced(100))
-    expect(warnings()).toBe(0)
     const writer = z.object({ prices, fee: z.number(), at: z.string() })
     const consumer = define(writer.extend({ fee: z.number().transform(toEuros), at: z.coerce.date() }))
-    expect(await handlerGets(writer, { prices: priced(1), fee: 1999, at: NOON }, consumer)).toEqual({
+    const data = { prices: priced(1), fee: 1999, at: NOON }
+    expect(await handlerGetsOnlyWith('writer', writer, data, consumer)).toEqual({
       prices: priced(100),
-      fee: 19.99,
+      fee: 1999,
       at: new Date(NOON),
     })
-    expect(warnings()).toBe(1)
   })
 })
 
-describe('the warning about a guess', () => {
+describe('a consumer without `transforms`', () => {
   const plain = z.object({ id: z.string(), total: z.int() })
   const shared = plain.extend({ total: z.number().transform(toCents) })
   const limited = plain.extend({ total: z.number().max(10_000).transform(toCents) })
@@ -265,7 +288,7 @@ describe('the warning about a guess', () => {
   })
   const order = { id: 'a', total: 500 }
 
-  it.each<[string, StandardSchemaV1, EventDefinition, unknown]>([
+  it.each<[string, StandardSchemaV1, EventDefinition<'Paid'>, unknown]>([
     ['a second writer publishes cents', plain, define(shared), { id: 'a', total: 50_000 }],
     ['the result is beyond the limit of its schema', plain, define(limited), { id: 'a', total: 50_000 }],
     ['another field is converted', plain, define(prefixed), { id: '#a', total: '500' }],
@@ -282,28 +305,35 @@ describe('the warning about a guess', () => {
       define(wrapped, nextVersion),
       { order: { id: 'a', total: 5_000_000 } },
     ],
-  ])('is logged, and changes no value, if %s', async (_, writer, consumer, got) => {
-    expect(await handlerGets(writer, order, consumer)).toEqual(got)
-    expect(warnings()).toBe(1)
+  ])('refuses an event if %s', async (_, writer, consumer, got) => {
+    expect(await handlerGetsOnlyWith('consumer', writer, order, consumer)).toEqual(got)
   })
 
-  it.each<[string, StandardSchemaV1]>([
-    ['adds a default', shared.extend({ note: z.string().default('') })],
-    ["replaces the writer's field with a default", z.object({ note: z.string().default('') })],
-    ['changes a value only once', shared.extend({ id: z.string().toUpperCase() })],
-    ['converts a value to another type', shared.extend({ id: z.string().transform((id) => id.length) })],
-  ])('is not logged for a consumer that %s', async (_, schema) => {
-    await handlerGets(shared, order, define(schema))
-    expect(warnings()).toBe(0)
+  it.each<[string, StandardSchemaV1, unknown]>([
+    ['adds a default', shared.extend({ note: z.string().default('') }), { id: 'a', total: 50_000, note: '' }],
+    ["replaces the writer's field with a default", z.object({ note: z.string().default('') }), { note: '' }],
+    [
+      'changes a value only once',
+      shared.extend({ id: z.string().toUpperCase() }),
+      { id: 'A', total: 50_000 },
+    ],
+    [
+      'converts a value to another type',
+      shared.extend({ id: z.string().transform((id) => id.length) }),
+      { id: 1, total: 50_000 },
+    ],
+  ])('accepts an event if its schema %s', async (_, schema, got) => {
+    expect(await handlerGets(shared, order, define(schema))).toEqual(got)
     expect(nodeWarnings()).toEqual([])
   })
 
-  it("is shown once by `recordConsumer`, with the event's type", async () => {
-    const event = () => define(plain).create({ aggregateId: '1', data: order })
-    await recordConsumer({ events: [on(define(shared), () => undefined)] }).deliver(event(), event())
-    expect(nodeWarnings()).toEqual([
-      expect.stringMatching(/^OUTBOX_GUESSED_TRANSFORM: .*`Paid`.*Set `transforms`/),
-    ])
+  it('logs the fix for an event that it refuses, without any data', async () => {
+    const event = define(plain).create({ aggregateId: '1', data: { ...order, id: 'secret' } })
+    await createConsumer(consumerOf(define(shared)), { Paid: () => undefined })(
+      sqsEvent([eventBridgeEvent(event)]),
+    )
+    expect(output()).toMatch(/`Paid`.*Set `transforms`/)
+    expect(output()).not.toContain('secret')
   })
 })
 
@@ -325,7 +355,7 @@ describe('a schema that rejects its own result', () => {
   })
 
   it("has its fix in the consumer's log, without any data", async () => {
-    await createConsumer({ events: [on(limited, () => undefined)] })(
+    await createConsumer(consumerOf(limited), { Paid: () => undefined })(
       sqsEvent([eventBridgeEvent(create(101))]),
     )
     expect(output()).toContain('Give the consumer a schema for the published data')
@@ -340,7 +370,9 @@ it("the consumer's log has the fix, and no data, if an event would be half trans
     prices.valueType.transform(({ net }) => ({ net, tax: net / 5 })),
   )
   const event = define(prices).create({ aggregateId: '1', data: { secret: { net: 5 } } })
-  await createConsumer({ events: [on(define(taxed), () => undefined)] })(sqsEvent([eventBridgeEvent(event)]))
+  await createConsumer(consumerOf(define(taxed)), { Paid: () => undefined })(
+    sqsEvent([eventBridgeEvent(event)]),
+  )
   expect(output()).toContain("set `transforms: 'consumer'`")
   expect(output()).not.toContain('secret')
 })
@@ -371,9 +403,11 @@ it('a recorded event is not transformed twice, even if a handler published it', 
   const [cause, paid] = [define(z.any()), define(z.unknown().transform((answer) => answer === 'yes'))]
   const { outbox, events } = recordOutbox()
   const publish = () => outbox.transact((tx) => tx.publish(paid.create({ aggregateId: '1', data: 'yes' })))
-  await recordConsumer({ events: [on(cause, publish)] }).deliver(cause.create({ aggregateId: '1', data: 1 }))
+  await recordConsumer(consumerOf(cause), { Paid: publish }).deliver(
+    cause.create({ aggregateId: '1', data: 1 }),
+  )
   expect(events).toMatchObject([{ metadata: { causationId: expect.any(String) }, data: true }])
   const got: unknown[] = []
-  await recordConsumer({ events: [on(paid, ({ data }) => void got.push(data))] }).deliver(...events)
+  await recordConsumer(consumerOf(paid), { Paid: ({ data }) => void got.push(data) }).deliver(...events)
   expect(got).toEqual([true])
 })

@@ -6,26 +6,36 @@ import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { dataSchema } from '../../cli/contracts/data-schema.js'
-import { createConsumer, defineEvent, type OutboxEvent, on, type Upcast } from '../../lib/index.js'
+import {
+  createConsumer,
+  defineConsumer,
+  defineEvent,
+  type OutboxEvent,
+  type Upcast,
+} from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox } from '../../lib/testing/index.js'
 import { capturedOutput, emittedWarnings } from '../support/output.js'
 import { thrownBy } from '../support/thrown-by.js'
 
-const output = capturedOutput()
+capturedOutput()
 emittedWarnings()
 
 const define = (schema: StandardSchemaV1, upcast?: Upcast) =>
   defineEvent('Paid', { version: upcast === undefined ? 1 : 2, aggregateType: 'Order', schema, upcast })
+const ofWriter = (definition: ReturnType<typeof define>) => ({ ...definition, transforms: 'writer' as const })
 const create = (schema: StandardSchemaV1, data: unknown) => define(schema).create({ aggregateId: '1', data })
 /** Creates an event without information about its writer's schema, like those from before format 3. */
 const unmarkedEvent = (data: unknown) => ({ ...create(z.any(), data), eventId: uuidv7() })
 
 async function handlerGets(definition: ReturnType<typeof define>, event: OutboxEvent, isReplay = false) {
   const got: unknown[] = []
-  const handler = createConsumer({ name: 'c', events: [on(definition, ({ data }) => got.push(data))] })
+  const payments = defineConsumer('Payments', { events: [definition], effects: 'repeatable' })
+  const handler = createConsumer(payments, { Paid: ({ data }) => got.push(data) })
   await handler(eventBridgeEvent(event, { isReplay }))
   return got[0]
 }
+
+const UNKNOWN_TRANSFORM = { code: 'INVALID_EVENT', details: { path: 'transforms' } }
 
 const zod = (x: z.ZodType) => z.object({ x })
 const valibot = (x: v.GenericSchema) => v.object({ x })
@@ -106,21 +116,29 @@ it.each([zod(z.date()), valibot(v.date()), type({ x: 'Date' })])(
 describe('data whose writer is unknown', () => {
   const schema = z.object({ x: z.number().transform(cents), currency: z.string().default('EUR') })
 
-  it('gets new defaults, loses unknown properties, and is not transformed again', async () => {
-    expect(await handlerGets(define(schema), unmarkedEvent({ x: 500, note: 'a' }))).toEqual({
-      x: 500,
-      currency: 'EUR',
+  describe.each([
+    ['a transform', define(schema), { x: 500, note: 'a' }],
+    [
+      'a transform whose result would cross a bound',
+      define(schema.extend({ x: z.number().max(1000).transform(cents) })),
+      { x: 500 },
+    ],
+    [
+      'a transform and `upcast`',
+      define(schema, (data) => ({ x: (data as { old: number }).old })),
+      { old: 500 },
+    ],
+  ])('with %s', (_, definition, published) => {
+    it('is refused, because the writer may have run the transform', async () => {
+      await expect(handlerGets(definition, unmarkedEvent(published))).rejects.toMatchObject(UNKNOWN_TRANSFORM)
     })
-  })
 
-  it('is not transformed again if the result would cross a bound', async () => {
-    const bounded = define(schema.extend({ x: z.number().max(1000).transform(cents) }))
-    expect(await handlerGets(bounded, unmarkedEvent({ x: 500 }))).toEqual({ x: 500, currency: 'EUR' })
-  })
-
-  it('is not transformed after `upcast` either', async () => {
-    const definition = define(schema, (data) => ({ x: (data as { old: number }).old }))
-    expect(await handlerGets(definition, unmarkedEvent({ old: 500 }))).toEqual({ x: 500, currency: 'EUR' })
+    it("gets new defaults, loses unknown properties, and is not transformed again with `transforms: 'writer'`", async () => {
+      expect(await handlerGets(ofWriter(definition), unmarkedEvent(published))).toEqual({
+        x: 500,
+        currency: 'EUR',
+      })
+    })
   })
 
   it.each<[string, z.ZodType, unknown, unknown]>([
@@ -140,7 +158,6 @@ describe('a schema that only the consumer has, for data whose writer is unknown'
 
   it.each<[string, z.ZodType, unknown, unknown]>([
     ['trimming next to a date', z.tuple([z.string().trim(), date]), [' a ', NOON], ['a', new Date(NOON)]],
-    ['arithmetic next to a date', z.tuple([euros, z.coerce.date()]), [500, NOON], [5, new Date(NOON)]],
     ['codes to words', z.enum(['P']).transform(() => 'paid'), 'P', 'paid'],
   ])('is applied as a whole if no writer could have used it: %s', async (_, schema, published, data) => {
     expect(await handlerGets(define(schema), unmarkedEvent(published))).toEqual(data)
@@ -162,12 +179,14 @@ describe('a schema that only the consumer has, for data whose writer is unknown'
     })
   })
 
-  it('warns once if its transform is not applied', async () => {
-    const got: unknown[] = []
-    const handler = createConsumer({ events: [on(define(euros), ({ data }) => got.push(data))] })
-    for (const published of [500, 550]) await handler(eventBridgeEvent(unmarkedEvent(published)))
-    expect(got).toEqual([500, 550])
-    expect(output().match(/"WARN".*the handler gets the published values/g)).toHaveLength(1)
+  it.each<[string, z.ZodType, unknown, unknown]>([
+    ['a whole result', euros, 500, 5],
+    ['a result that the schema would reject', euros, 550, 5.5],
+    ['next to a date', z.tuple([euros, z.coerce.date()]), [500, NOON], [5, new Date(NOON)]],
+  ])("does arithmetic only with `transforms: 'consumer'`: %s", async (_, schema, published, data) => {
+    const event = unmarkedEvent(published)
+    await expect(handlerGets(define(schema), event)).rejects.toMatchObject(UNKNOWN_TRANSFORM)
+    expect(await handlerGets({ ...define(schema), transforms: 'consumer' }, event)).toEqual(data)
   })
 })
 
