@@ -20,6 +20,7 @@ const consumer = {
   isFifo: false,
   mappingState: 'Enabled',
   bucket: 'kept',
+  giveUpSeconds: 86_400,
 }
 const outbox = {
   name: 'Shop',

@@ -1,6 +1,6 @@
 import { AsyncResource } from 'node:async_hooks'
 import { expect, it } from 'vitest'
-import { on } from '../../lib/index.js'
+import { defineConsumer } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { emittedWarnings } from '../support/output.js'
@@ -21,13 +21,12 @@ function sharedWorker(): (job: Job) => Promise<unknown> {
 async function publishedThroughWorker(prepare: (job: Job) => Job, { firstThrows = false } = {}) {
   const run = sharedWorker()
   const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
-  const { deliver } = recordConsumer({
-    events: [
-      on(orderPaid, async ({ aggregateId }) => {
-        await run(prepare(() => outbox.transact((tx) => tx.publish(payment(aggregateId)))))
-        if (firstThrows && aggregateId === 'acme') throw new Error('No')
-      }),
-    ],
+  const jobs = defineConsumer('Jobs', { events: [orderPaid], effects: 'repeatable' })
+  const { deliver } = recordConsumer(jobs, {
+    OrderPaid: async ({ aggregateId }) => {
+      await run(prepare(() => outbox.transact((tx) => tx.publish(payment(aggregateId)))))
+      if (firstThrows && aggregateId === 'acme') throw new Error('No')
+    },
   })
   const causes = ['acme', 'globex'].map((tenant) =>
     orderPaid.create({ aggregateId: tenant, context: { tenant }, data: { cents: 1, currency: 'EUR' } }),

@@ -4,7 +4,7 @@ import * as z from 'zod'
 import { detailSchema } from '../../cli/contracts/detail-schema.js'
 import { typeDeclarations } from '../../cli/contracts/type-declarations.js'
 import { matchesFilters } from '../../cli/replay/filters.js'
-import { defineEvent, on } from '../../lib/index.js'
+import { defineConsumer, defineEvent } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { thrownBy } from '../support/thrown-by.js'
 
@@ -35,7 +35,8 @@ describe('a flat event', () => {
     const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: cents, shape: 'flat' })
     const event = paid.create({ aggregateId: 'o-1', aggregateVersion: 3, data: { total: 5 } })
     const seen: unknown[] = []
-    await recordConsumer({ events: [on(paid, (got) => seen.push(got))] }).deliver(event)
+    const payments = defineConsumer('Payments', { events: [paid], effects: 'repeatable' })
+    await recordConsumer(payments, { Paid: (got) => seen.push(got) }).deliver(event)
     expect(seen).toMatchObject([{ eventId: event.eventId, aggregateVersion: 3, data: { total: 500 } }])
   })
 

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { defineEvent, hmacContextSigner, on, type RequestContext } from '../../lib/index.js'
+import { defineConsumer, defineEvent, hmacContextSigner, type RequestContext } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { emittedWarnings } from '../support/output.js'
 
@@ -9,6 +9,7 @@ const warnings = emittedWarnings()
 const noted = defineEvent('Noted', { version: 1, aggregateType: 'Note', schema: z.object({}) })
 const note = (more: RequestContext & { aggregateId?: string } = {}) =>
   noted.create({ aggregateId: 'n-1', data: {}, ...more })
+const notes = defineConsumer('Notes', { events: [noted], effects: 'repeatable' })
 const acme = { context: { tenant: 'acme', actor: 'u-1' }, correlationId: 'request-1' }
 
 function gate() {
@@ -43,13 +44,9 @@ describe('`requestContext`', () => {
 
   it('has lower priority than the consumed event and `create`, key by key', async () => {
     const { deliver, events } = recordConsumer(
-      (outbox) => ({
-        inbox: { effects: 'transaction', outbox },
-        events: [
-          on(noted, (_, tx) =>
-            tx.publish(note({ context: { a: 'create' } }), note({ correlationId: 'create' })),
-          ),
-        ],
+      defineConsumer('Notes', { events: [noted], effects: 'transaction' }),
+      () => ({
+        Noted: (_, tx) => tx.publish(note({ context: { a: 'create' } }), note({ correlationId: 'create' })),
       }),
       {
         contextKeys: ['a', 'b', 'c'],
@@ -72,7 +69,8 @@ describe('`requestContext`', () => {
     ['does not warn if `create` decides', 'secret-b', { tenant: 'secret-b' }, 0],
   ])('%s', async (_, tenant, context, count) => {
     const { deliver } = recordConsumer(
-      (outbox) => ({ events: [on(noted, () => outbox.transact((tx) => tx.publish(note({ context }))))] }),
+      notes,
+      (outbox) => ({ Noted: () => outbox.transact((tx) => tx.publish(note({ context }))) }),
       { contextKeys: ['tenant', 'actor'], requestContext: () => ({ context: { tenant, actor: 'system' } }) },
     )
     await deliver(note({ context: { tenant: 'secret-a' } }), note({ context: { tenant: 'secret-a' } }))
@@ -85,10 +83,11 @@ describe('`requestContext`', () => {
     const { outbox, events } = recordOutbox({ contextSigner, requestContext: () => acme })
     await outbox.transact((tx) => tx.publish(note()))
     const contexts: unknown[] = []
-    const { deliver } = recordConsumer({
-      contextSigner,
-      events: [on(noted, ({ context }) => contexts.push(context))],
-    })
+    const { deliver } = recordConsumer(
+      notes,
+      { Noted: ({ context }) => contexts.push(context) },
+      { contextSigner },
+    )
     await deliver(...events)
     await expect(
       deliver(JSON.parse(JSON.stringify(events[0]).replace('acme', 'other'))),

@@ -1,6 +1,6 @@
 import { DynamoDBDocumentClient, NumberValue, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { on, type Transaction } from '../../lib/index.js'
+import { defineConsumer, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { canceled, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
@@ -30,8 +30,8 @@ describe('an object that is added twice with different content', () => {
   })
 
   it('is refused in a consumer without an outbox', async () => {
-    const events = [on(orderPaid, (_, tx) => transfer(tx))]
-    const { deliver, writes } = recordConsumer({ inbox: { effects: 'transaction' }, events })
+    const accounts = defineConsumer('Accounts', { events: [orderPaid], effects: 'transaction' })
+    const { deliver, writes } = recordConsumer(accounts, { OrderPaid: (_, tx) => transfer(tx) })
     await expect(deliver(payment('o-1'))).rejects.toMatchObject({ code: 'INVALID_CONFIGURATION' })
     expect(writes).toEqual([])
   })

@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { createConsumer, defineConsumer, on, type Transaction } from '../../lib/index.js'
+import { createConsumer, defineConsumer, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { RecordedTable } from '../../lib/testing/recorded-table.js'
 import { DAY, eventBatch, stubRetryVariables } from '../consumer/set-up.js'
@@ -115,14 +115,11 @@ describe("a deployed handler's late call", () => {
   /** Returns the transactions of these events, and what has been logged since they were handled. */
   async function handled(...events: (typeof event)[]) {
     stubRetryVariables()
+    vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
     const table = { tableName: 'inbox', keys: { partitionKey: 'pk', sortKey: 'sk' } }
     const { client } = new RecordedTable({ ...table, checksKeys: true, hasInbox: true, marshallOptions: {} })
     const kept: Transaction[] = []
-    const handler = createConsumer({
-      name: 'Stock',
-      inbox: { effects: 'transaction', ...table, client },
-      events: [on(orderPaid, (_, tx) => void kept.push(tx))],
-    })
+    const handler = createConsumer(stock, { OrderPaid: (_, tx) => void kept.push(tx) }, { client })
     await handler(eventBatch(...events))
     const before = output().length
     const logged = (): unknown[] =>

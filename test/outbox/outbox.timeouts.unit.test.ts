@@ -3,8 +3,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, it, vi } from 'vitest'
-import { createConsumer, Outbox, on } from '../../lib/index.js'
+import { createConsumer, defineConsumer, Outbox } from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
+import { stubHoldVariables } from '../consumer/set-up.js'
 import { orderPaid, payment } from '../support/events.js'
 
 /** The bodies of the requests, by the table or queue that they name. The first one for each `hangs-…` is never finished. */
@@ -32,7 +33,8 @@ afterAll(() => {
   server.close().closeAllConnections()
 })
 
-const events = [on(orderPaid, () => undefined)]
+const events = [orderPaid]
+const handlers = { OrderPaid: () => undefined }
 const batch = () => sqsEvent([eventBridgeEvent(payment('o-1', 2))])
 
 describe.concurrent('when AWS accepts the connection and does not respond', () => {
@@ -46,24 +48,23 @@ describe.concurrent('when AWS accepts the connection and does not respond', () =
     },
   )
 
-  it.for(['transaction', 'outside'])('an inbox for %s effects tries again', async (effects, { expect }) => {
-    const handler = createConsumer({
-      name: 'c',
-      events,
-      inbox: { effects, tableName: `hangs-${effects}` } as never,
-    })
-    expect(await handler(batch())).toEqual({ batchItemFailures: [] })
-  })
+  // These tests run at the same time. So each one sets its variables just before `createConsumer` reads them.
+  it.for(['transaction', 'outside'] as const)(
+    'an inbox for %s effects tries again',
+    async (effects, { expect }) => {
+      vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', `hangs-${effects}`)
+      const handler = createConsumer(defineConsumer('Payments', { events, effects }), handlers)
+      expect(await handler(batch())).toEqual({ batchItemFailures: [] })
+      expect(requests.get(`hangs-${effects}`)?.length).toBeGreaterThan(1)
+    },
+  )
 
-  it('hold tries again', async ({ expect }) => {
-    const queueUrl = `${process.env['AWS_ENDPOINT_URL']}/1/hangs-queue`
-    await createConsumer({
-      name: 'c',
-      events,
-      allEventsOf: 'Order',
-      inbox: { effects: 'transaction', tableName: 'inbox' },
-      hold: { start: 'first', queueUrl, deadLetterQueueUrl: queueUrl, deadlineSeconds: 900, retrySeconds: 1 },
-    })(batch())
+  it('an ordered consumer tries again to hold an event', async ({ expect }) => {
+    stubHoldVariables(900, 1)
+    vi.stubEnv('OUTBOX_CONSUMER_QUEUE_URL', `${process.env['AWS_ENDPOINT_URL']}/1/hangs-queue`)
+    vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
+    const ledger = defineConsumer('Ledger', { events, effects: 'transaction', order: 'fromFirst' })
+    await createConsumer(ledger, handlers)(batch())
     expect(requests.get('hangs-queue')).toHaveLength(2)
   })
 })

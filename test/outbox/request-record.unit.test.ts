@@ -1,7 +1,13 @@
 import { GetCommand, TransactGetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { createConsumer, defineEvent, mayHaveCommitted, on, type Transaction } from '../../lib/index.js'
+import {
+  createConsumer,
+  defineConsumer,
+  defineEvent,
+  mayHaveCommitted,
+  type Transaction,
+} from '../../lib/index.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
@@ -289,8 +295,9 @@ describe('after a failed commit', () => {
 it("an idempotent request in a consumer's handler enqueues once, with the consumed event as the cause", async () => {
   const { outbox, events } = recordOutbox()
   const cause = payment()
-  const handler = createConsumer({
-    events: [on(paid, () => outbox.transact(() => outbox.enqueue(payment()), once))],
+  const payments = defineConsumer('Payments', { events: [paid], effects: 'repeatable' })
+  const handler = createConsumer(payments, {
+    Paid: () => outbox.transact(() => outbox.enqueue(payment()), once),
   })
   for (const _ of [1, 2])
     await handler(sqsEvent([eventBridgeEvent(cause)]), { getRemainingTimeInMillis: () => 60_000 })

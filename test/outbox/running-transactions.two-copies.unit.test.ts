@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { afterAll, beforeAll, expect, it } from 'vitest'
-import { on } from '../../lib/index.js'
+import { defineConsumer } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { emittedWarnings } from '../support/output.js'
@@ -27,7 +27,8 @@ it("an outbox from another copy of the package inherits from the consumer's even
   const context = { tenant: 'acme' }
   const cause = orderPaid.create({ aggregateId: 'o-1', context, data: { cents: 1, currency: 'EUR' } })
   const handle = () => outbox.transact((tx) => tx.publish(payment('o-2')))
-  await recordConsumer({ events: [on(orderPaid, handle)] }).deliver(cause)
+  const payments = defineConsumer('Payments', { events: [orderPaid], effects: 'repeatable' })
+  await recordConsumer(payments, { OrderPaid: handle }).deliver(cause)
   expect(events).toMatchObject([{ metadata: { context, causationId: cause.eventId } }])
 })
 

@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { recordOutbox } from 'serverless-outbox/testing'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { type Outbox, on } from '../../lib/index.js'
+import { defineConsumer, type Outbox } from '../../lib/index.js'
 import { recordConsumer } from '../../lib/testing/index.js'
 import { anythingGoes, orderPaid, payment, thingHappened } from '../support/events.js'
 import { setUpOutbox } from '../support/mocked-outbox.js'
@@ -10,6 +10,7 @@ import { emittedWarnings } from '../support/output.js'
 const warnings = emittedWarnings()
 describe('nested transactions', () => {
   const nested = [expect.stringMatching(/^OUTBOX_NESTED_TRANSACTION: .*`tx\.publish`/)]
+  const payments = defineConsumer('Payments', { events: [orderPaid], effects: 'transaction' })
   const publish = (outbox: Outbox) => outbox.transact((tx) => tx.publish(payment('o-2')))
 
   it('an inner `transact` commits even if the outer one fails, and warns once', async () => {
@@ -27,19 +28,16 @@ describe('nested transactions', () => {
   it.each([true, false])(
     '`transact` warns inside a transactional inbox (with an outbox: %s)',
     async (hasOutbox) => {
-      const { deliver } = recordConsumer((outbox) => ({
-        inbox: { effects: 'transaction', outbox: hasOutbox ? outbox : undefined },
-        events: [on(orderPaid, () => publish(outbox))],
-      }))
+      const handlers = (outbox: Outbox) => ({ OrderPaid: () => publish(outbox) })
+      const { deliver } = recordConsumer(payments, hasOutbox ? handlers : handlers(recordOutbox().outbox))
       await deliver(payment('o-1'))
       expect(warnings()).toEqual(nested)
     },
   )
 
   it('`tx.publish` in a transactional inbox publishes once despite a retry, without a warning', async () => {
-    const { deliver, events, failNext } = recordConsumer((outbox) => ({
-      inbox: { effects: 'transaction', outbox },
-      events: [on(orderPaid, (_, tx) => tx.publish(payment('o-2')))],
+    const { deliver, events, failNext } = recordConsumer(payments, () => ({
+      OrderPaid: (_, tx) => tx.publish(payment('o-2')),
     }))
     const event = payment('o-1')
     failNext(new Error('No'))
@@ -63,10 +61,8 @@ describe('nested transactions', () => {
   })
 
   it('`enqueue` in an inbox without an outbox says what is missing', async () => {
-    const { deliver } = recordConsumer((outbox) => ({
-      inbox: { effects: 'transaction' },
-      events: [on(orderPaid, () => outbox.enqueue(payment('o-2')))],
-    }))
+    const { outbox } = recordOutbox()
+    const { deliver } = recordConsumer(payments, { OrderPaid: () => outbox.enqueue(payment('o-2')) })
     await expect(deliver(payment('o-1'))).rejects.toMatchObject({
       code: 'NO_TRANSACTION',
       message: expect.stringContaining('to a consumer as `outbox`'),

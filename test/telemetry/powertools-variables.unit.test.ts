@@ -1,7 +1,7 @@
 import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, on } from '../../lib/index.js'
+import { createConsumer, defineConsumer } from '../../lib/index.js'
 import { METRIC, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
 import { PowertoolsSink } from '../../lib/telemetry/powertools-sink.js'
 import { eventBridgeEvent } from '../../lib/testing/index.js'
@@ -29,10 +29,9 @@ async function effectsOfDuplicate() {
   const done = { name: 'ConditionalCheckFailedException', Item: { obInboxStatus: { S: 'COMPLETED' } } }
   mockClient(client).on(PutItemCommand).rejects(Object.assign(new Error(), done))
   const effect = vi.fn()
-  const inbox = { effects: 'outside', tableName: 'inbox', client } as const
-  await createConsumer({ name: 'mail', inbox, events: [on(orderPaid, effect)] })(
-    eventBridgeEvent(payment('o-1')),
-  )
+  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
+  const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
+  await createConsumer(mail, { OrderPaid: effect }, { client })(eventBridgeEvent(payment('o-1')))
   return effect.mock.calls.length
 }
 

@@ -1,16 +1,13 @@
 import { describe, expect, it } from 'vitest'
-import { defineConsumer, deliveryOf, on, PermanentError, RetryLaterError } from '../../lib/index.js'
+import { defineConsumer, deliveryOf, PermanentError, RetryLaterError } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 
 describe.each(['transaction', 'outside'] as const)("a recorded consumer with the inbox '%s'", (effects) => {
   const event = payment('a')
   const { eventId } = event
-  function throwing(error: Error, retry = true) {
-    const events = [on(orderPaid, () => Promise.reject(error))]
-    const options = effects === 'outside' ? { events, inbox: { effects } } : { events, inbox: { effects } }
-    return recordConsumer(options, { retry })
-  }
+  const payments = defineConsumer('Payments', { events: [orderPaid], effects })
+  const throwing = (error: Error) => recordConsumer(payments, { OrderPaid: () => Promise.reject(error) })
 
   it('lists a dead letter with its reason', async () => {
     const { deliver, deadLetters, retries } = throwing(new PermanentError('AddressRejected'))
@@ -26,25 +23,15 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
     expect(deadLetters).toEqual([{ eventId, reason: 'RateLimited' }])
   })
 
-  it('tells the handler of its last try, which only `retry` knows', async () => {
+  it('tells the handler of its last try', async () => {
     const told: unknown[] = []
-    const events = [on(orderPaid, (one) => Promise.reject(told.push(deliveryOf(one).isLastTry)))]
-    const options = effects === 'outside' ? { events, inbox: { effects } } : { events, inbox: { effects } }
-    for (const [retry, hours] of [
-      [true, 23],
-      [true, 24],
-      [false, 24],
-    ] as const) {
-      const sentAt = new Date(Date.now() - hours * 3_600_000)
-      await recordConsumer(options, { retry }).handler(sqsEvent([eventBridgeEvent(event)], { sentAt }))
+    for (const hours of [23, 24]) {
+      const { handler } = recordConsumer(payments, {
+        OrderPaid: (one) => Promise.reject(told.push(deliveryOf(one).isLastTry)),
+      })
+      await handler(sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - hours * 3_600_000) }))
     }
-    expect(told).toEqual([false, true, undefined])
-  })
-
-  it('lists no dead letters or retries without `retry`', async () => {
-    const { deliver, deadLetters, retries } = throwing(new PermanentError('AddressRejected'), false)
-    await expect(deliver(event)).rejects.toThrow(PermanentError)
-    expect([deadLetters, retries]).toEqual([[], []])
+    expect(told).toEqual([false, true])
   })
 })
 
