@@ -176,7 +176,7 @@ if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
     const out: string[] = []
     const errors: string[] = []
     const code = await chaosCommand(
-      '--only changes --events 10 --seed 26 --json'.split(' '),
+      '--only changes --events 10 --seed 55226 --json'.split(' '),
       { out: (line) => out.push(line), error: (line) => errors.push(line) },
       { onStarted: hideSigns },
     )

@@ -8,6 +8,8 @@ import type { ConsumerRetryProps, HoldProps, TransactionalOutbox } from 'serverl
 import { type Interceptor, jsonResponse, type LocalCloud } from 'serverless-outbox/local'
 import {
   type Answer,
+  BY_AGGREGATE,
+  BY_AGGREGATE_VARIABLE,
   CONSUMER_VARIABLE,
   CONSUMERS,
   type ConsumerName,
@@ -15,7 +17,6 @@ import {
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
   type Effect,
-  OLDER_FORM_VARIABLE,
   REMINDERS_VARIABLE,
   TOTAL_KEY,
   TOTAL_VARIABLE,
@@ -52,12 +53,12 @@ export interface Shape {
   readonly prefix?: string
   /** @default - only for the consumer `Fifo` */
   readonly fifo?: boolean
-  /** `false` needs the older form. @default - the product's times */
-  readonly retry?: ConsumerRetryProps | false
+  /** @default - the product's times */
+  readonly retry?: ConsumerRetryProps
   /** Only for the consumer `Hold`. @default - the product's times */
   readonly hold?: HoldProps
   readonly timeout?: Duration
-  /** Only with a definition, and not for `Hold`. */
+  /** Only without a seed, and not for `Hold`. */
   readonly takesReminders?: boolean
   readonly keepsTotal?: boolean
   /** Gives it the other layout than it began with. */
@@ -66,14 +67,14 @@ export interface Shape {
   readonly isRemoved?: boolean
 }
 
-/** One consumer is not compact. It stays the same one for two seeds, so that it has each form. */
+/** One consumer is not compact. It stays the same one for two seeds, so that it subscribes in both ways. */
 function beginsCompact(name: ConsumerName, seed = 0): boolean {
   return name !== CONSUMERS.at(-Math.floor(seed / 2) % CONSUMERS.length)
 }
 
 /**
- * Adds a consumer, its function, and a table for its inbox and its effects. Two of the four consumers have a definition,
- * and the next seed swaps the forms. Without a seed, all have a definition.
+ * Adds a consumer, its function, and a table for its inbox and its effects. Two of the four consumers subscribe by
+ * event type and two with `allEventsOf`, and the next seed swaps them. Without a seed, all subscribe by event type.
  */
 export async function addChaosConsumer(
   outbox: TransactionalOutbox,
@@ -97,23 +98,17 @@ export async function addChaosConsumer(
     handler.addEnvironment(TOTAL_VARIABLE, 'true')
     table.grant(handler, 'dynamodb:GetItem')
   }
+  const isByAggregate = seed !== undefined && (seed + CONSUMERS.indexOf(name)) % 2 === 1
+  if (isByAggregate) handler.addEnvironment(BY_AGGREGATE_VARIABLE, 'true')
   if (shape.isRemoved === true) return
 
   const inbox = { table, keys: { partitionKey: 'pk' } }
   const isCompact = beginsCompact(name, seed) !== (shape.isSwitched === true)
   // A compact consumer gets that from its outbox.
-  const common = { handler, consumerName, inbox, scope, ...(!isCompact && { compact: false }) }
-  if (retry !== false && (seed === undefined || (seed + CONSUMERS.indexOf(name)) % 2 === 0)) {
-    const definitions = shape.takesReminders ? WITH_REMINDERS : DEFINITIONS
-    if (name === 'Hold') outbox.addConsumer(DEFINITIONS.Hold, { ...common, id, retry, hold })
-    else outbox.addConsumer(definitions[name], { ...common, id, retry, fifo })
-    return
-  }
-  handler.addEnvironment(OLDER_FORM_VARIABLE, 'true')
-  const effects: 'outside' | 'transaction' = name === 'Outside' ? 'outside' : 'transaction'
-  const older = { ...common, allEventsOf: 'Account', retry, inbox: { ...inbox, effects } }
-  if (name === 'Hold') outbox.addConsumer(id, { ...older, inbox, hold })
-  else outbox.addConsumer(id, fifo ? { ...older, fifo } : older)
+  const common = { id, handler, consumerName, inbox, retry, scope, ...(!isCompact && { compact: false }) }
+  const definitions = isByAggregate ? BY_AGGREGATE : DEFINITIONS
+  if (name === 'Hold') outbox.addConsumer(definitions.Hold, { ...common, hold })
+  else outbox.addConsumer((shape.takesReminders ? WITH_REMINDERS : definitions)[name], { ...common, fifo })
 }
 
 /**

@@ -47,7 +47,7 @@ export interface BrokenRow {
 export const CONSUMERS = ['Standard', 'Fifo', 'Hold', 'Outside'] as const
 export type ConsumerName = (typeof CONSUMERS)[number]
 
-/** The same consumers as definitions. A run deploys half of them in this form, and half in the older one. */
+/** These subscribe by event type. */
 export const DEFINITIONS = {
   Standard: defineConsumer('Standard', { events: [booked], effects: 'transaction' }),
   Fifo: defineConsumer('Fifo', { events: [booked], effects: 'transaction' }),
@@ -55,7 +55,17 @@ export const DEFINITIONS = {
   Outside: defineConsumer('Outside', { events: [booked], effects: 'outside' }),
 }
 
-/** Their next release. */
+const ACCOUNTS = { events: [booked], allEventsOf: 'Account' } as const
+
+/** The same consumers, subscribed to the whole aggregate type. A run can deploy half of them like this. */
+export const BY_AGGREGATE = {
+  Standard: defineConsumer('Standard', { ...ACCOUNTS, effects: 'transaction' }),
+  Fifo: defineConsumer('Fifo', { ...ACCOUNTS, effects: 'transaction' }),
+  Hold: defineConsumer('Hold', { ...ACCOUNTS, effects: 'transaction', order: 'fromFirst' }),
+  Outside: defineConsumer('Outside', { ...ACCOUNTS, effects: 'outside' }),
+}
+
+/** The next release of `DEFINITIONS`. */
 export const WITH_REMINDERS = {
   Standard: defineConsumer('Standard', { events: [booked, reminder], effects: 'transaction' }),
   Fifo: defineConsumer('Fifo', { events: [booked, reminder], effects: 'transaction' }),
@@ -72,8 +82,8 @@ export const TOTAL_KEY = { pk: 'TOTAL' } as const
 /** Tells a function which of `CONSUMERS` it is, because a deployment can rename the consumer. */
 export const CONSUMER_VARIABLE = 'CHAOS_CONSUMER'
 
-/** Set on a function whose consumer has the older form. */
-export const OLDER_FORM_VARIABLE = 'CHAOS_OLDER_FORM'
+/** Set on a function whose definition is in `BY_AGGREGATE`. */
+export const BY_AGGREGATE_VARIABLE = 'CHAOS_BY_AGGREGATE'
 
 /** What a handler does with one try of an event. */
 export type Answer = 'ok' | 'fail' | 'later' | 'reject' | 'hang' | 'crash'

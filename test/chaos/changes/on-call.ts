@@ -6,7 +6,6 @@ import {
 import { PurgeQueueCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { Diagnosis } from '../../../cli/commands/doctor/doctor.js'
-import { describeReason } from '../../../cli/commands/verify/unknown-reasons.js'
 import { hasSubscribers, setConnected } from '../connection.js'
 import { pathsOf } from '../consumers.js'
 import type { ConsumerName } from '../protocol.js'
@@ -20,24 +19,9 @@ const FIX = /`(?:npx )?outbox ((?:resume|recover|redrive)\b[^`]*)`/
 /** Values of `consumer-stalled`. Only a compact consumer has the last one. */
 const CAUSE = { stuck: 3, disconnected: 4, failing: 6 } as const
 
-/** When a deployment began and ended, in ISO 8601. */
-export interface Window {
-  readonly began: string
-  readonly ended: string
-}
-
-/**
- * The replays that send what `verify --resend` does not. It prints the one for earlier events. For a consumer without a
- * definition it cannot tell, so the operator replays what came after the deployment, which no other code has handled.
- */
-export function replaysAfter(printed: readonly string[], consumerName: string, { ended }: Window): string[] {
-  const replays = printed.flatMap((line) => /^ +(outbox replay .*) --dry-run$/.exec(line)?.[1] ?? [])
-  if (
-    replays.length > 0 ||
-    !printed.some((line) => line.includes(describeReason({ code: 'handlersUnknown' })))
-  )
-    return replays
-  return [`replay --to ${consumerName} --subscribed --since ${ended}`]
+/** The replays that `verify --resend` prints for earlier events, which it does not send itself. */
+export function printedReplays(printed: readonly string[]): string[] {
+  return printed.flatMap((line) => /^ +(outbox replay .*) --dry-run$/.exec(line)?.[1] ?? [])
 }
 
 export interface OnCallOptions {
@@ -81,10 +65,12 @@ export class OnCall {
   /**
    * A new rule or subscriber can miss its first events, and no alarm finds those. They check only this consumer and this
    * deployment, so that `verify` cannot hide a repair of the runbook that fails.
+   *
+   * @param since when the deployment began, in ISO 8601
    */
-  async verify(consumerName: string, window: Window): Promise<void> {
-    const printed = await this.#fix(`verify --resend --consumer ${consumerName} --since ${window.began}`)
-    for (const replay of replaysAfter(printed, consumerName, window)) await this.#fix(replay)
+  async verify(consumerName: string, since: string): Promise<void> {
+    const printed = await this.#fix(`verify --resend --consumer ${consumerName} --since ${since}`)
+    for (const replay of printedReplays(printed)) await this.#fix(replay)
   }
 
   /** An alarm notifies only when it begins to ring. After that, they go on until `doctor` gives no more commands. */

@@ -2,15 +2,15 @@ import { describe, expect, it } from 'vitest'
 import { verifyReport } from '../../../cli/commands/verify/report.js'
 import { describeReason } from '../../../cli/commands/verify/unknown-reasons.js'
 import { NO_EVENTS } from '../../../cli/commands/verify/verification.js'
-import { replaysAfter, type Window } from './on-call.js'
+import { printedReplays } from './on-call.js'
 
-const WINDOW: Window = { began: '2026-01-01T09:00:00.000Z', ended: '2026-01-01T09:01:00.000Z' }
+const SINCE = '2026-01-01T09:00:00.000Z'
 const NOW = '2026-01-01T09:03:00.000Z'
 
 /** Lets `verify` print its report, and returns the replays that the operator then runs. */
 function replaysFor(
   earlier: { type: string | null; replay: string | null }[],
-  ...reasons: ('handlersUnknown' | 'inboxChanged')[]
+  ...reasons: 'inboxChanged'[]
 ): string[] {
   const consumer = {
     name: 'Fifo',
@@ -30,7 +30,7 @@ function replaysFor(
   }
   const verification = {
     outbox: 'Chaos',
-    since: WINDOW.began,
+    since: SINCE,
     until: NOW,
     events: earlier.length + reasons.length,
     missing: 0,
@@ -41,19 +41,13 @@ function replaysFor(
     gaps: [],
     errors: [],
   }
-  return replaysAfter(verifyReport({ verification, missed: [], unwanted: [] }).lines, 'Fifo', WINDOW)
+  return printedReplays(verifyReport({ verification, missed: [], unwanted: [] }).lines)
 }
 
 describe('after `verify --resend`, the operator', () => {
   it.each(['Paid', null])('runs the printed replay for earlier events of the type %s', (type) => {
     const replay = 'outbox replay --to Fifo --subscribed'
     expect(replaysFor([{ type, replay }])).toEqual([replay])
-  })
-
-  it('replays from the end of the deployment if the consumer has no definition', () => {
-    expect(replaysFor([], 'handlersUnknown')).toEqual([
-      `replay --to Fifo --subscribed --since ${WINDOW.ended}`,
-    ])
   })
 
   it('replays nothing that a former inbox may have handled', () => {

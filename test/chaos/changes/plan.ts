@@ -33,7 +33,6 @@ const DEPLOYMENTS: readonly Omit<Deployment, 'kind'>[] = [
     change: () => ({ isRemoved: true }),
     isUndone: true,
   },
-  { name: 'retry off', suits: CONSUMERS, change: () => ({ retry: false }), isUndone: true },
   { name: 'longer timeout', suits: ['Hold'], change: () => ({ timeout: Duration.minutes(5) }) },
 ]
 

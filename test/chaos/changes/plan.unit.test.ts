@@ -8,7 +8,7 @@ describe('the plan of changes', () => {
     for (const seed of SEEDS) {
       const rounds = planRounds({ events: 500, kills: 0, seed })
       const names = rounds.flatMap(({ incidents }) => [...incidents.values()].map(({ name }) => name))
-      expect([names.length, new Set(names).size]).toEqual([11, 11])
+      expect([names.length, new Set(names).size]).toEqual([10, 10])
       expect(rounds.filter(({ isDeliveryPaused }) => isDeliveryPaused)).toHaveLength(1)
     }
   })

@@ -165,7 +165,6 @@ export class ChangesRun {
     const began = this.#time()
     this.#tracker.deploying(shapes)
     await this.#chaos.deploy(addShapedConsumers(shapes, this.#options.seed), writeOne)
-    const ended = this.#time()
     this.#shapes = shapes
     this.#deployments += 1
     this.#tracker.deployed(shapes)
@@ -174,7 +173,7 @@ export class ChangesRun {
     await this.#onCall.examine()
     await this.#check()
     if (connected.length > 0) await this.#cloud.clock.advance(VERIFY_AFTER * MINUTE)
-    for (const consumer of connected) await this.#onCall.verify(this.#nameOf(consumer), { began, ended })
+    for (const consumer of connected) await this.#onCall.verify(this.#nameOf(consumer), began)
   }
 
   /** Switches things off, and lets the promised times run out. */

@@ -5,20 +5,19 @@ import {
   type ConsumedEvent,
   type ConsumerHandler,
   createConsumer,
-  on,
   PermanentError,
   RetryLaterError,
   type Transaction,
 } from 'serverless-outbox'
 import {
   type Answer,
-  booked,
+  BY_AGGREGATE,
+  BY_AGGREGATE_VARIABLE,
   CONSUMER_VARIABLE,
   type ConsumerName,
   DEFINITIONS,
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
-  OLDER_FORM_VARIABLE,
   REMINDERS_VARIABLE,
   TOTAL_KEY,
   TOTAL_VARIABLE,
@@ -71,8 +70,12 @@ async function addToTotal(tx: Transaction): Promise<void> {
   tx.put({ Item: { ...TOTAL_KEY, n: (total?.n ?? 0) + 1 } })
 }
 
-function withDefinition(name: ConsumerName): ConsumerHandler {
+function createHandler(name: ConsumerName): ConsumerHandler {
   const options = { client }
+  if (process.env[BY_AGGREGATE_VARIABLE] !== undefined)
+    return name === 'Outside'
+      ? createConsumer(BY_AGGREGATE.Outside, { Booked: outside, '*': outside })
+      : createConsumer(BY_AGGREGATE[name], { Booked: inTransaction, '*': inTransaction }, options)
   if (name !== 'Hold' && process.env[REMINDERS_VARIABLE] !== undefined)
     return name === 'Outside'
       ? createConsumer(WITH_REMINDERS.Outside, { Booked: outside, Reminder: outside })
@@ -82,16 +85,4 @@ function withDefinition(name: ConsumerName): ConsumerHandler {
     : createConsumer(DEFINITIONS[name], { Booked: inTransaction }, options)
 }
 
-function inOlderForm(name: ConsumerName): ConsumerHandler {
-  if (name === 'Outside')
-    return createConsumer({ inbox: { effects: 'outside' }, events: [on(booked, outside)] })
-  const inbox = { effects: 'transaction', client } as const
-  const events = [on(booked, inTransaction)]
-  return name === 'Hold'
-    ? createConsumer({ inbox, events, allEventsOf: 'Account', hold: { start: 'first' } })
-    : createConsumer({ inbox, events })
-}
-
-const create = process.env[OLDER_FORM_VARIABLE] === undefined ? withDefinition : inOlderForm
-
-export const handler: ConsumerHandler = create(process.env[CONSUMER_VARIABLE] as ConsumerName)
+export const handler: ConsumerHandler = createHandler(process.env[CONSUMER_VARIABLE] as ConsumerName)
