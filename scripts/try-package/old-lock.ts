@@ -59,7 +59,7 @@ async function lockedFolders(cwd: string): Promise<readonly string[]> {
 export async function runOldApp(trial: Trial): Promise<string> {
   const cwd = projectOf(trial)
   await npmInstall(cwd, [])
-  for (const file of [...HANDLERS, 'service.ts', 'own-client-app.mjs'])
+  for (const file of [...HANDLERS, 'service.ts', 'events.mjs', 'own-client-app.mjs'])
     await copyIntoApp({ ...trial, folder: cwd }, file)
 
   // The cores are most of the SDK's size. The package's other clients have newer ones.

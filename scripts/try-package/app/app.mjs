@@ -2,6 +2,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { App, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 
 mkdirSync('handler', { recursive: true })
@@ -15,7 +16,7 @@ const handler = new LambdaFunction(stack, 'Handler', {
   handler: 'index.handler',
   code: Code.fromAsset('handler'),
 })
-outbox.addConsumer('Shipping', { events: ['OrderPlaced'], handler, inbox: true })
+outbox.addConsumer(defineConsumer('Shipping', { allEventsOf: 'Order', effects: 'transaction' }), { handler })
 outbox.grantWrite(handler)
 const { stacks } = app.synth()
 const { Resources } = stacks[0].template

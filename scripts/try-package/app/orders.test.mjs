@@ -1,7 +1,7 @@
 // A user's unit tests in node:test. They show that the test kit does not depend on vitest.
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { createConsumer, on } from 'serverless-outbox'
+import { createConsumer, defineConsumer } from 'serverless-outbox'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from 'serverless-outbox/testing'
 import { orderPlaced } from './events.mjs'
 
@@ -21,10 +21,8 @@ test('recordOutbox records the events of a transaction', async () => {
 
 test('a consumer handles the event in an SQS batch', async () => {
   const totals = []
-  const handler = createConsumer({
-    name: 'Totals',
-    events: [on(orderPlaced, (event) => void totals.push(event.data.total))],
-  })
+  const definition = defineConsumer('Totals', { events: [orderPlaced], effects: 'repeatable' })
+  const handler = createConsumer(definition, { OrderPlaced: (event) => void totals.push(event.data.total) })
   assert.deepEqual(await handler(sqsEvent([eventBridgeEvent(placed)])), { batchItemFailures: [] })
   assert.deepEqual(totals, [1])
 })

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict'
 import { DynamoDBClient, GetItemCommand } from '@aws-sdk/client-dynamodb'
 import { App, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { LocalCloud } from 'serverless-outbox/local'
+import { orderPlaced } from './events.mjs'
 
 const app = new App({ outdir: 'cdk.out', context: { 'aws:cdk:enable-path-metadata': true } })
 const stack = new Stack(app, 'Trial')
@@ -19,12 +21,8 @@ const [writer, handler] = ['writer', 'consumer'].map(
     }),
 )
 outbox.grantReadWrite(writer)
-const consumer = outbox.addConsumer('Shipping', {
-  events: ['OrderPlaced'],
-  handler,
-  inbox: true,
-  retry: true,
-})
+const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })
+const consumer = outbox.addConsumer(shipping, { handler })
 consumer.inboxTable.grant(handler, 'dynamodb:GetItem', 'dynamodb:UpdateItem')
 
 const cloud = await LocalCloud.start({ assembly: app.synth().directory, log: console.log })

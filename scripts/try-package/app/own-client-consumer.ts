@@ -1,19 +1,22 @@
 // A consumer that passes in the app's own plain client.
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
-import { createConsumer, on } from 'serverless-outbox'
+import { createConsumer, defineConsumer } from 'serverless-outbox'
 import { orderPlaced } from './service.js'
+
+const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'transaction' })
 
 let tries = 0
 
-export const handler = createConsumer({
-  inbox: { effects: 'transaction', client: new DynamoDBClient({}) },
-  events: [
-    on(orderPlaced, async ({ aggregateId, data }, tx) => {
+export const handler = createConsumer(
+  shipping,
+  {
+    OrderPlaced: async ({ aggregateId, data }, tx) => {
       // The consumer needs its SQS client only to postpone a message that failed.
       if (++tries === 1) throw new Error('The first try fails')
       const Key = { pk: `SHIPMENT#${aggregateId}` }
       const shipment = await tx.get<{ total: number }>({ Key })
       tx.put({ Item: { ...Key, total: (shipment?.total ?? 0) + data.total } })
-    }),
-  ],
-})
+    },
+  },
+  { client: new DynamoDBClient({}) },
+)
