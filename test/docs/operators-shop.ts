@@ -47,12 +47,16 @@ export async function startShop(): Promise<Shop> {
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const construct = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', archive: true })
-  construct.addConsumer('Mail', { events: [orderPaid], handler: addFunction(stack, 'MailHandler') })
+  construct.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }), {
+    handler: addFunction(stack, 'MailHandler'),
+  })
   construct.addConsumer(
     defineConsumer('OrderList', { events: [orderPaid], effects: 'transaction', order: 'fromFirst' }),
     { handler: addFunction(stack, 'OrderListHandler'), inbox: { table: construct.table } },
   )
-  construct.addConsumer('Shipping', { events: [orderPlaced], handler: addFunction(stack, 'ShippingHandler') })
+  construct.addConsumer(defineConsumer('Shipping', { events: [orderPlaced], effects: 'repeatable' }), {
+    handler: addFunction(stack, 'ShippingHandler'),
+  })
   app.synth()
 
   const cloud = await startEnforcedCloud({ assembly: folder })

@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { defineEvent } from 'serverless-outbox'
+import { defineConsumer, defineEvent } from 'serverless-outbox'
 import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { HEARTBEAT } from '../../lib/telemetry/names.js'
@@ -34,8 +34,7 @@ it.each([
       { source },
       {},
       (stack, construct) => {
-        construct.addConsumer('Audit', {
-          allEvents: true,
+        construct.addConsumer(defineConsumer('Audit', { allEvents: true, effects: 'repeatable' }), {
           handler: new LambdaFunction(stack, 'Handler', {
             runtime: Runtime.NODEJS_24_X,
             handler: 'index.handler',

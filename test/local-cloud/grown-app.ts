@@ -35,6 +35,8 @@ import { DefinitionBody, Pass, StateMachine } from 'aws-cdk-lib/aws-stepfunction
 import { AwsCustomResource, AwsCustomResourcePolicy, PhysicalResourceId } from 'aws-cdk-lib/custom-resources'
 import type { Construct } from 'constructs'
 import { TransactionalOutbox } from '../../lib/cdk/index.js'
+import { defineConsumer } from '../../lib/index.js'
+import { thingHappened } from '../support/events.js'
 
 const ELSEWHERE = 'us-east-2:999988887777'
 
@@ -78,7 +80,8 @@ export function synthGrownApp(reportRuntime = lambda.Runtime.PYTHON_3_13): strin
     keys: { partitionKey: 'id' },
     tableHas: { timeToLive: true },
   }
-  outbox.addConsumer('Audit', { events: ['ThingHappened'], handler: nodeFunction(stack, 'Auditor'), inbox })
+  const audit = defineConsumer('Audit', { events: [thingHappened], effects: 'transaction' })
+  outbox.addConsumer(audit, { handler: nodeFunction(stack, 'Auditor'), inbox })
 
   const report = nodeFunction(stack, 'Report', { runtime: reportRuntime, retryAttempts: 0 })
   const image = new lambda.DockerImageFunction(stack, 'Image', {

@@ -3,6 +3,7 @@ import { CloudWatchClient, paginateDescribeAlarms } from '@aws-sdk/client-cloudw
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
+import { defineConsumer } from 'serverless-outbox'
 import { expect, it, onTestFinished } from 'vitest'
 import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
@@ -25,8 +26,7 @@ async function setUp() {
     {},
     { streams: { shards: 1, shuffle: false, delayedTransactions: 0 } },
     (stack, construct) => {
-      construct.addConsumer('Idle', {
-        events: [thingHappened],
+      construct.addConsumer(defineConsumer('Idle', { events: [thingHappened], effects: 'repeatable' }), {
         handler: new LambdaFunction(stack, 'IdleHandler', {
           runtime: Runtime.NODEJS_24_X,
           handler: 'index.handler',

@@ -5,6 +5,7 @@ import { CloudWatchClient, DescribeAlarmsCommand } from '@aws-sdk/client-cloudwa
 import { DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineConsumer } from 'serverless-outbox'
 import { expect, it, onTestFinished } from 'vitest'
 import { keptKey } from '../../lib/dead-letter/kept-letter.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
@@ -12,18 +13,17 @@ import { setUpOutboxCloud } from '../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../support/events.js'
 
 const HANDLER = `
-  import { createConsumer, on, PermanentError } from '../../lib/index.js'
+  import { createConsumer, defineConsumer, PermanentError } from '../../lib/index.js'
   import { thingHappened } from '../support/events.js'
-  export const handler = createConsumer({
-    events: [
-      on(thingHappened, ({ data }) => {
-        if (data.text === 'crashes') process.exit(1)
-        throw data.text === 'dies' ? new PermanentError('AddressRejected') : new Error('down')
-      }),
-    ],
+  const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'repeatable' })
+  export const handler = createConsumer(mail, {
+    ThingHappened: ({ data }) => {
+      if (data.text === 'crashes') process.exit(1)
+      throw data.text === 'dies' ? new PermanentError('AddressRejected') : new Error('down')
+    },
   })`
 
-async function setUp(contents: string, inbox?: { effects: 'transaction' }) {
+async function setUp(contents: string, effects: 'repeatable' | 'transaction') {
   const code = await mkdtemp(join(tmpdir(), 'outbox-retry-alarms-'))
   onTestFinished(() => rm(code, { recursive: true }))
   bundleFunction({ contents, resolveDir: import.meta.dirname }, code)
@@ -32,11 +32,8 @@ async function setUp(contents: string, inbox?: { effects: 'transaction' }) {
     {},
     {},
     (stack, construct) => {
-      construct.addConsumer('Mail', {
-        events: [thingHappened],
-        retry: true,
+      construct.addConsumer(defineConsumer('Mail', { events: [thingHappened], effects }), {
         batchSize: 1,
-        inbox,
         handler: new LambdaFunction(stack, 'Handler', {
           runtime: Runtime.NODEJS_24_X,
           handler: 'index.handler',
@@ -64,8 +61,8 @@ async function setUp(contents: string, inbox?: { effects: 'transaction' }) {
   return { cloud, s3, publish, firingAfter }
 }
 
-it('the alarms of a consumer with retry fire on the metrics that it and its keeper emit', async () => {
-  const { cloud, s3, publish, firingAfter } = await setUp(HANDLER)
+it('the alarms of a consumer fire on the metrics that it and its keeper emit', async () => {
+  const { cloud, s3, publish, firingAfter } = await setUp(HANDLER, 'repeatable')
   await publish('fails')
   expect(await firingAfter(14)).toEqual([])
   expect(await firingAfter(18)).toEqual(['consumer-failing'])
@@ -103,20 +100,18 @@ it('the alarms of a consumer with retry fire on the metrics that it and its keep
 })
 
 const FORGETS_AWAIT = `
-  import { createConsumer, on } from '../../lib/index.js'
+  import { createConsumer, defineConsumer } from '../../lib/index.js'
   import { thingHappened } from '../support/events.js'
-  export const handler = createConsumer({
-    inbox: { effects: 'transaction' },
-    events: [
-      on(thingHappened, ({ data }, tx) => {
-        const late = new Promise(setImmediate).then(() => tx.put({ Item: { pk: 'late' } }))
-        if (data.text === 'caught') late.catch(() => undefined)
-      }),
-    ],
+  const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'transaction' })
+  export const handler = createConsumer(mail, {
+    ThingHappened: ({ data }, tx) => {
+      const late = new Promise(setImmediate).then(() => tx.put({ Item: { pk: 'late' } }))
+      if (data.text === 'caught') late.catch(() => undefined)
+    },
   })`
 
 it('a write that comes too late raises `consumer-failing`, unless its error is caught', async () => {
-  const { cloud, publish, firingAfter } = await setUp(FORGETS_AWAIT, { effects: 'transaction' })
+  const { cloud, publish, firingAfter } = await setUp(FORGETS_AWAIT, 'transaction')
   const logged = (): string => cloud.logLines('Shop/Handler').join('\n')
 
   await publish('caught')

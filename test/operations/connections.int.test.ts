@@ -61,10 +61,9 @@ const setup = await setUpRunbook({
     const other = new Stack(shop.node.root, 'Other', { env: { region: shop.region } })
     for (const name of [...IN_SHOP, ...ELSEWHERE]) {
       const scope = IN_SHOP.includes(name) ? shop : other
-      const { rule } = outbox.addConsumer(name, {
+      const allEventsOf = name === 'Disabled' ? 'Thing' : name
+      const { rule } = outbox.addConsumer(defineConsumer(name, { allEventsOf, effects: 'repeatable' }), {
         scope,
-        allEventsOf: name === 'Disabled' ? 'Thing' : name,
-        retry: true,
         handler: new LambdaFunction(scope, `${name}Handler`, {
           runtime: Runtime.NODEJS_24_X,
           handler: 'index.handler',
@@ -94,8 +93,7 @@ async function removeTarget(consumerPath: string): Promise<void> {
 }
 
 async function disconnectSome(): Promise<void> {
-  // `Idle` has no `retry`, and so no keeper.
-  for (const path of ['Shop/Disabled', 'Shop/Outbox/View', 'Shop/Outbox/Idle'])
+  for (const path of ['Shop/Disabled', 'Shop/Outbox/View'])
     await events.send(new DisableRuleCommand(ruleOf(path)))
   await removeTarget('Shop/Untargeted')
   for (const path of ['Shop/Deleted', 'Other/DeletedElsewhere']) {
@@ -144,7 +142,7 @@ testSections(setup, CONNECTIONS, {
     const problems = (report: string) => report.match(/^problem .*/gm)?.join('\n') ?? ''
     const found = problems(await doctor(1))
     expect(found).toContain(`No enabled rule on ${bus} sends events to Disabled. Disabled: ${rule}`)
-    expect(found).toContain('sends events to Idle')
+    expect(found).toContain('sends events to View')
     expect(found).toContain(`${ruleOf('Shop/Untargeted').Name} on ${bus} has lost its target`)
     for (const path of ['Shop/Deleted', 'Other/DeletedElsewhere'])
       expect(found).toContain(`${ruleOf(path).Name} on ${bus} was deleted`)

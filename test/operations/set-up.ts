@@ -13,12 +13,13 @@ import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { Outbox, type OutboxEvent } from 'serverless-outbox'
+import { defineConsumer, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { afterAll, vi } from 'vitest'
 import * as printedCommand from '../../cli/commands/printed-command.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
+import { override } from '../support/cdk/outbox-stack.js'
 import { type Row, readRows } from '../support/cloud/rows.js'
 import { thingHappened } from '../support/events.js'
 import { followCloudClock } from '../support/time/follow-cloud.js'
@@ -197,15 +198,18 @@ function synthShop(
     },
     ...options.props,
   })
-  construct.addConsumer('Idle', {
-    allEventsOf: 'Thing',
-    maxReceiveCount: 1,
-    handler: new LambdaFunction(stack, 'IdleHandler', {
-      runtime: Runtime.NODEJS_24_X,
-      handler: 'index.handler',
-      code: Code.fromAsset(code),
-    }),
-  })
+  const idle = construct.addConsumer(
+    defineConsumer('Idle', { allEventsOf: 'Thing', effects: 'repeatable' }),
+    {
+      handler: new LambdaFunction(stack, 'IdleHandler', {
+        runtime: Runtime.NODEJS_24_X,
+        handler: 'index.handler',
+        code: Code.fromAsset(code),
+      }),
+    },
+  )
+  // Its handler does not use `createConsumer`, so only SQS can make a dead letter. That would take a day.
+  override(idle.queue, 'RedrivePolicy.maxReceiveCount', 1)
   options.addToStack?.(stack, construct)
   app.synth()
   return construct

@@ -10,7 +10,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { Outbox } from 'serverless-outbox'
+import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
@@ -18,17 +18,22 @@ import { override } from '../support/cdk/outbox-stack.js'
 import { bundleFunction } from '../support/cloud/bundle-function.js'
 import { thingHappened } from '../support/events.js'
 
+const ordered = defineConsumer('Ordered', { allEventsOf: 'Thing', effects: 'repeatable' })
+const picky = defineConsumer('Picky', { events: [thingHappened], effects: 'repeatable' })
+
 const HANDLER = `
-  import { createConsumer, on } from '../../lib/index.js'
+  import { createConsumer, defineConsumer } from '../../lib/index.js'
   import { thingHappened } from '../support/events.js'
-  export const handler = createConsumer({
-    events: [
-      on(thingHappened, ({ data }) => {
-        if (data.text === 'fails') throw new Error('on purpose')
-        console.log('handled <' + data.text + '>')
-      }),
-    ],
-  })`
+  const ordered = defineConsumer('Ordered', { allEventsOf: 'Thing', effects: 'repeatable' })
+  const picky = defineConsumer('Picky', { events: [thingHappened], effects: 'repeatable' })
+  const handle = ({ data }) => {
+    if (data.text === 'fails') throw new Error('on purpose')
+    console.log('handled <' + data.text + '>')
+  }
+  export const handler =
+    process.env.OUTBOX_CONSUMER_NAME === 'Ordered'
+      ? createConsumer(ordered, { '*': handle })
+      : createConsumer(picky, { ThingHappened: handle })`
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-subscribers-'))
 bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
@@ -65,16 +70,14 @@ function synthesise(): string {
     encryptionKey: new Key(shop, 'Key'),
   })
   const consumers = [
-    construct.addConsumer('Ordered', {
-      allEventsOf: 'Thing',
+    construct.addConsumer(ordered, {
       fifo: true,
       batchSize: 1,
-      maxReceiveCount: 1,
+      retry: { giveUpAfter: Duration.seconds(30), backoffCap: Duration.seconds(15) },
       handler: fn(shop, 'Handler'),
     }),
-    construct.addConsumer('Picky', {
+    construct.addConsumer(picky, {
       scope: support,
-      events: [thingHappened],
       filter: { data: { text: [{ prefix: 'picked' }] } },
       handler: fn(support, 'Handler'),
     }),

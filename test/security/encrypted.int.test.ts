@@ -9,7 +9,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { IpAddresses, SubnetType, Vpc } from 'aws-cdk-lib/aws-ec2'
 import { type CfnKey, Key } from 'aws-cdk-lib/aws-kms'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { Outbox } from 'serverless-outbox'
+import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
@@ -58,9 +58,7 @@ async function setUp(keeps: (statement: KeyStatement) => boolean = () => true): 
       subnetConfiguration: [{ name: 'inner', subnetType: SubnetType.PRIVATE_ISOLATED }],
     }),
   })
-  outbox.addConsumer('Shipping', {
-    events: [thingHappened],
-    inbox: true,
+  outbox.addConsumer(defineConsumer('Shipping', { events: [thingHappened], effects: 'transaction' }), {
     handler: new LambdaFunction(stack, 'Handler', {
       runtime: Runtime.NODEJS_24_X,
       handler: 'index.handler',

@@ -24,7 +24,7 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { Outbox } from 'serverless-outbox'
+import { defineConsumer, Outbox } from 'serverless-outbox'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, describe, expect, it } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../lib/dead-letter/notice.js'
@@ -65,7 +65,8 @@ const setup = await setUpCliCloud({ archive: true, monitoring: false }, (stack, 
   guest.guardEventBus()
   guest.guardTable()
   new Queue(stack, 'OtherQueue')
-  outbox.addConsumer('Shipping', { events: ['ThingHappened'], handler: someFunction('Handler') })
+  const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 'repeatable' })
+  outbox.addConsumer(shipping, { handler: someFunction('Handler') })
 })
 const { cloud } = setup
 

@@ -1,6 +1,7 @@
 import { fileURLToPath } from 'node:url'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { defineConsumer } from 'serverless-outbox'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
@@ -31,7 +32,8 @@ export async function setUpCustomBus(props: TransactionalOutboxProps = {}): Prom
         code,
         timeout: Duration.seconds(30),
       })
-      outbox.addConsumer('Ordered', { events: [thingHappened], handler, fifo: true })
+      const ordered = defineConsumer('Ordered', { events: [thingHappened], effects: 'repeatable' })
+      outbox.addConsumer(ordered, { handler, fifo: true })
     },
   )
   const { cloud, outbox, ledger } = setup

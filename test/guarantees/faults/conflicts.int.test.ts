@@ -1,8 +1,8 @@
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration } from 'aws-cdk-lib'
-import { createConsumer, on, type Transaction } from 'serverless-outbox'
+import { createConsumer, defineConsumer, type Transaction } from 'serverless-outbox'
 import { eventBridgeEvent, sqsEvent } from 'serverless-outbox/testing'
-import { expect, it, vi } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
@@ -11,6 +11,9 @@ import { expectEachArrivedOnce, untilAllPublished } from '../set-up.js'
 const output = capturedOutput()
 
 const TOTAL = { pk: 'TOTAL', sk: '-' }
+
+/** With `order`, the inbox also stores each aggregate's position. */
+const totals = defineConsumer('Totals', { events: [thingHappened], effects: 'transaction', order: 'report' })
 
 const thing = (aggregateId: string, aggregateVersion?: number) =>
   thingHappened.create({ aggregateId, aggregateVersion, data: { text: '' } })
@@ -21,6 +24,8 @@ const addOne = (tx: Transaction) =>
 async function setUp() {
   const setup = await setUpOutboxCloud(() => ({ sweeper: { interval: Duration.minutes(5) } }))
   const { cloud, documents, tableName: TableName } = setup
+  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', TableName)
+  onTestFinished(() => void vi.unstubAllEnvs())
   await cloud.quiet()
   cloud.faults.inject({ service: 'dynamodb', kind: 'conflict' })
   const total = async () =>
@@ -121,13 +126,8 @@ it.each([1, 3])(
 )
 
 it('workers that conflict on an inbox record, a position and a total handle each event once', async () => {
-  const { documents: client, tableName, total, holdNext, conflicts } = await setUp()
-  const worker = () =>
-    createConsumer({
-      name: 'Totals',
-      inbox: { effects: 'transaction', tableName, client },
-      events: [on(thingHappened, (_, tx) => addOne(tx))],
-    })
+  const { documents: client, total, holdNext, conflicts } = await setUp()
+  const worker = () => createConsumer(totals, { ThingHappened: (_, tx) => addOne(tx) }, { client })
   const events = [...'abc'].flatMap((id) => [1, 2].map((version) => eventBridgeEvent(thing(id, version))))
   holdNext(4)
   const responses = await Promise.all(
@@ -142,13 +142,8 @@ it('workers that conflict on an inbox record, a position and a total handle each
 })
 
 it('an event whose inbox record conflicts in every try stays in the queue', async () => {
-  const { documents: client, tableName, total, holdNext } = await setUp()
-  const worker = () =>
-    createConsumer({
-      name: 'Totals',
-      inbox: { effects: 'transaction', tableName, client },
-      events: [on(thingHappened, (_, tx) => addOne(tx))],
-    })
+  const { documents: client, total, holdNext } = await setUp()
+  const worker = () => createConsumer(totals, { ThingHappened: (_, tx) => addOne(tx) }, { client })
   const batch = sqsEvent([eventBridgeEvent(thing('a'))])
   holdNext(6, 'before')
   const responses = await Promise.all([worker()(batch), worker()(batch)])
@@ -159,13 +154,11 @@ it('an event whose inbox record conflicts in every try stays in the queue', asyn
 })
 
 it("ten events that read and change one item succeed in one delivery with the guide's `attempts`", async () => {
-  const { documents: client, tableName, total, conflicts } = await setUp()
-  const handler = createConsumer({
-    name: 'Totals',
-    inbox: { effects: 'transaction', tableName, client },
-    attempts: 10,
-    events: [
-      on(thingHappened, async (_, tx) => {
+  const { documents: client, total, conflicts } = await setUp()
+  const handler = createConsumer(
+    totals,
+    {
+      ThingHappened: async (_, tx) => {
         const seen = (await total()) ?? 0
         tx.update({
           Key: TOTAL,
@@ -173,9 +166,10 @@ it("ten events that read and change one item succeed in one delivery with the gu
           ConditionExpression: 'attribute_not_exists(n) OR n = :seen',
           ExpressionAttributeValues: { ':seen': seen, ':next': seen + 1 },
         })
-      }),
-    ],
-  })
+      },
+    },
+    { client, attempts: 10 },
+  )
   const response = await handler(sqsEvent([...'abcdefghij'].map((id) => eventBridgeEvent(thing(id)))))
 
   expect(response.batchItemFailures).toEqual([])

@@ -10,10 +10,9 @@ import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambd
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { defineConsumer, Outbox } from 'serverless-outbox'
 import {
-  type ConsumerRetryProps,
+  type DefinedConsumerProps,
   type MonitoringProps,
   OutboxConsumer,
-  type OutboxConsumerProps,
   TransactionalOutbox,
   type TransactionalOutboxProps,
 } from 'serverless-outbox/cdk'
@@ -42,9 +41,7 @@ export interface ShopOptions {
   readonly props?: (stack: Stack) => TransactionalOutboxProps
   /** Adds the consumer `Mail` to the outbox, or to a stack `Mailing` that knows only the bus. */
   readonly consumer?: 'added' | 'standalone'
-  readonly consumerProps?: (
-    stack: Stack,
-  ) => Pick<OutboxConsumerProps, 'encryptionKey' | 'fifo'> & { retry?: ConsumerRetryProps }
+  readonly consumerProps?: (stack: Stack) => Pick<DefinedConsumerProps, 'encryptionKey' | 'fifo' | 'retry'>
   /** Sets `compact` in each stack, and leaves the choice of the alarms to it. */
   readonly compact?: boolean
 }
