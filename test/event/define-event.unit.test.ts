@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { z } from 'zod'
-import { defineEvent } from '../../lib/event/define-event.js'
 import { anythingGoes } from '../support/events.js'
 
 function create(input: Record<string, unknown>): ReturnType<typeof anythingGoes.create> {
