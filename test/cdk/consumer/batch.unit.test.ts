@@ -10,7 +10,6 @@ import {
   handlerFunction,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
 } from '../../support/cdk/consumer-stack.js'
 import { warningsOf } from '../../support/cdk/outbox-stack.js'
@@ -107,9 +106,10 @@ it('says that `batch` set the window, if the visibility timeout is too short for
 })
 
 it.each([
-  ['with `batch`', (props: object) => setUpConsumerStack({ ...BATCH, ...props })],
-  ['in the older form', (props: object) => setUpOlderConsumerStack({ ...props })],
-])('takes `null` for a prop that is left out, %s', (_, setUp) => {
+  ['with `batch`', BATCH],
+  ['without `batch`', TRANSACTIONAL],
+])('takes `null` for a prop that is left out, %s', (_, base) => {
+  const setUp = (props: object) => setUpConsumerStack({ ...base, ...props })
   const names = ['maxBatchingWindow', 'batchSize', 'maxConcurrency', 'visibilityTimeout', 'retention']
   const others = ['filter', 'queue', 'rule', 'backlogAlarmAfter', 'encryptionKey']
   const nulls = Object.fromEntries([...names, ...others].map((name) => [name, null]))

@@ -3,14 +3,17 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { AwsSolutionsChecks } from 'cdk-nag'
+import { defineConsumer } from 'serverless-outbox'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { override, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 
 type Props = (stack: Stack) => TransactionalOutboxProps
 const env = { region: 'eu-west-1' }
 const ARN = 'arn:aws:kms:eu-west-1:111122223333:key/imported'
+const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' })
 
 const ownBus =
   (keyOf: (stack: Stack) => IKey | undefined): Props =>
@@ -21,12 +24,7 @@ const encryptedOutbox: Props = (stack) => ({ encryptionKey: newKey(stack) })
 function setUp(props: Props, isApart = false) {
   const { stack, outbox } = setUpOutboxStack((shop) => ({ ...props(shop), monitoring: false }), { env })
   const scope = isApart ? new Stack(stack.node.root, 'Other', { env }) : stack
-  const consumer = outbox.addConsumer('Mail', {
-    events: ['Paid'],
-    retry: true,
-    handler: handlerFunction(scope),
-    scope,
-  })
+  const consumer = outbox.addConsumer(mail, { handler: handlerFunction(scope), scope })
   const statements = (): string[] => {
     const { PolicyDocument } = resource(
       Template.fromStack(scope),
@@ -78,6 +76,6 @@ it.each([
 ])('a keeper does not wait for the key if its rule %s', (_, property, value) => {
   const { stack, consumer, statements } = setUp(ownBus(newKey))
   override(consumer.rule, property, value)
-  override(stack.node.findChild('Key'), 'Description', consumer.retries?.keeperFunction.functionName)
+  override(stack.node.findChild('Key'), 'Description', consumer.retries.keeperFunction.functionName)
   expect(statements()).toEqual([expect.stringContaining(':key/none')])
 })

@@ -8,6 +8,7 @@ import type { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { resource, setUpOutboxStack, variables } from '../../support/cdk/outbox-stack.js'
 
 /** The logical ID of the rule that the keeper watches, and whether `doctor` expects one. It fails on a circle. */
@@ -75,13 +76,7 @@ describe("the app's own rule", () => {
     const handler = handlerFunction(stack)
     handler.addEventSource(new SqsEventSource(queue, { reportBatchItemFailures: true }))
     const rule = makeRule(stack, queue, outbox.eventBus)
-    const consumer = outbox.addConsumer('Shipping', {
-      events: ['OrderPaid'],
-      handler,
-      queue,
-      rule,
-      retry: true,
-    })
+    const consumer = outbox.addConsumer(shipping, { handler, queue, rule })
     return { stack, rule, consumer }
   }
 

@@ -5,11 +5,10 @@ import {
   type ConsumerStackProps,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
-import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
+import { consumerErrors } from '../synth-errors.js'
 
 it.each<[string, UntypedProps, string]>([
   [
@@ -36,14 +35,12 @@ it.each<[string, UntypedProps, string]>([
   expect(consumerErrors(props)).toEqual([error])
 })
 
-it.each<[string, UntypedProps, string]>([
-  [
-    'a `retention` below a minute',
-    { retention: Duration.seconds(59) },
+it('rejects a `retention` below a minute', () => {
+  const retention = Duration.seconds(59)
+  expect(consumerErrors({ retention })).toEqual([expect.stringContaining('got a retention of 59 seconds')])
+  expect(consumerErrors({ retention, retry: { giveUpAfter: Duration.seconds(1) } })).toContain(
     'Expected `retention` to be 60 to 1209600 seconds, got `59` seconds',
-  ],
-])('rejects %s in the older form', (_, props, error) => {
-  expect(olderConsumerErrors(props)).toEqual([error])
+  )
 })
 
 it.each<[string, UntypedProps]>([
@@ -56,7 +53,7 @@ it.each<[string, UntypedProps]>([
 it('reports all errors in one INVALID_CONFIGURATION error', () => {
   let caught: unknown
   try {
-    setUpOlderConsumerStack({ events: [], consumerName: '#', batchSize: 0 })
+    setUpConsumerStack({ filter: {}, consumerName: '#', batchSize: 0 })
   } catch (error) {
     caught = error
   }
@@ -71,14 +68,8 @@ it.each<[ConsumerStackProps, string]>([
   [{ visibilityTimeout: 30 }, '`visibilityTimeout` to be a Duration'],
   [{ ...ORDERED, hold: { deadline: 900 } }, '`hold.deadline` to be a Duration'],
   [{ ...TRANSACTIONAL, inbox: { table: 'orders' } }, '`inbox.table` to be a construct'],
+  [{ sources: 'orders' }, '`sources` to be an array'],
   [{ handler: 'index.handler' }, '`handler` to be a construct'],
 ])('names the prop whose type is wrong in %j', (props, text) => {
   expect(() => setUpConsumerStack(props)).toThrow(configurationError(text))
-})
-
-it.each<[UntypedProps, string]>([
-  [{ events: 'OrderPaid' }, '`events` to be an array'],
-  [{ events: [undefined] }, '`events[0]` to be an event type or a definition'],
-])('names the prop whose type is wrong in %j, in the older form', (props, text) => {
-  expect(() => setUpOlderConsumerStack(props)).toThrow(configurationError(text))
 })

@@ -17,15 +17,11 @@ const paid = defineEvent('Paid', { version: 2, aggregateType: 'Order', schema })
 const { stack, outbox } = setUpConsumerStack({ definition: { events: [paid] } })
 
 /** Adds a consumer, and returns its warnings and notes. */
-function findings(data: object, events: readonly object[] = [paid], isOlderForm = false): string[] {
+function findings(data: object, events: readonly object[] = [paid]): string[] {
   const id = `Consumer${stack.node.children.length}`
   const props = { handler: handlerFunction(stack, id), filter: { data } }
-  const consumer = isOlderForm
-    ? outbox.addConsumer(id, { ...props, events } as never)
-    : outbox.addConsumer(
-        defineConsumer(id, { events: events as [typeof paid], effects: 'repeatable' }),
-        props as never,
-      )
+  const definition = defineConsumer(id, { events: events as [typeof paid], effects: 'repeatable' })
+  const consumer = outbox.addConsumer(definition, props as never)
   return consumer.node.metadata
     .filter(({ type }) => /warning|info/.test(type))
     .map(({ type, data }) => `${type} ${data}`)
@@ -47,9 +43,9 @@ describe("a consumer's `filter.data`", () => {
     expect(findings(data)).toEqual([lacks(path)])
   })
 
-  it('gets a warning for the one event type that cannot match, in the older form too', () => {
+  it('gets a warning for the one event type that cannot match', () => {
     const lost = { ...paid, type: 'Lost', schema: z.strictObject({}) }
-    expect(findings({ lines: { sku: ['a'] } }, [paid, lost], true)).toEqual([lacks('lines.sku', 'Lost')])
+    expect(findings({ lines: { sku: ['a'] } }, [paid, lost])).toEqual([lacks('lines.sku', 'Lost')])
   })
 
   it.each(['currency', 'total.amount', 'time'])(
@@ -77,8 +73,14 @@ describe("a consumer's `filter.data`", () => {
   })
 
   it('gets no warning if the published fields are unknown', () => {
-    const events = [{ type: 'Untyped' }, { ...paid, transforms: 'consumer' }]
-    expect(findings({ any: [1] }, events, true)).toEqual([])
+    const withoutJsonSchema = {
+      '~standard': { version: 1, vendor: 'own', validate: (value: unknown) => ({ value }) },
+    }
+    const events = [
+      { ...paid, type: 'Opaque', schema: withoutJsonSchema },
+      { ...paid, transforms: 'consumer' },
+    ]
+    expect(findings({ any: [1] }, events)).toEqual([])
   })
 
   it('gets only a note if the event has an `upcast`, because it may name an older field', () => {

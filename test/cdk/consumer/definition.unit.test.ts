@@ -1,9 +1,7 @@
-import { App, Duration, Stack } from 'aws-cdk-lib'
+import { Duration, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
-import { AttributeType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus, type EventPattern, Match, Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
-import { Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
@@ -14,12 +12,16 @@ import { defineEvent } from '../../../lib/event/define-event.js'
 import { parseSubscribed } from '../../../lib/subscribed-variable.js'
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { audit, ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
-import { messageOf, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import {
+  messageOf,
+  resource,
+  setUpOutboxStack,
+  variables,
+  warningsOf,
+} from '../../support/cdk/outbox-stack.js'
 import { orderCancelled, orderPaid } from '../../support/events.js'
 
 const events = [orderPaid, orderCancelled]
-const transactional = { retry: true, inbox: { effects: 'transaction' } }
-const held = { ...transactional, allEventsOf: 'Order', hold: {} }
 const filter = { data: { currency: ['EUR'] } }
 
 function ownQueueAndRule(
@@ -36,83 +38,16 @@ function ownQueueAndRule(
   return { queue, rule }
 }
 
-function inboxTable(stack: Stack): Table {
-  const partitionKey = { name: 'id', type: AttributeType.STRING }
-  return new Table(stack, 'Data', { partitionKey, timeToLiveAttribute: 'ttl' })
-}
-
 type Props = (stack: Stack) => UntypedProps
-/** A title, the definition, what the older form says instead of it, and the props that both forms get. */
-type Pair = readonly [string, ConsumerDefinition, UntypedProps, Props]
 
 const none: Props = () => ({})
 
-const PAIRS: readonly Pair[] = [
-  ['a transactional inbox', shipping, { ...transactional, events }, none],
-  [
-    'effects outside, with a filter',
-    defineConsumer('Mail', { events, effects: 'outside' }),
-    { events, retry: true, inbox: { effects: 'outside' } },
-    () => ({
-      filter,
-      replays: true,
-      batchSize: 50,
-      maxBatchingWindow: Duration.seconds(2),
-      maxConcurrency: 5,
-    }),
-  ],
-  ['an audit of all events', audit, { allEvents: true, retry: true }, none],
-  [
-    'all events, some with a handler',
-    defineConsumer('Audit', { events, allEvents: true, effects: 'repeatable' }),
-    { allEvents: true, retry: true },
-    none,
-  ],
-  [
-    'all events of an aggregate type',
-    defineConsumer('Audit', { events, allEventsOf: 'Order', effects: 'repeatable' }),
-    { allEventsOf: 'Order', retry: true },
-    none,
-  ],
-  [
-    'a reported order on a FIFO queue',
-    defineConsumer('Shipping', { events, effects: 'transaction', order: 'report' }),
-    { ...transactional, events },
-    () => ({ fifo: true }),
-  ],
-  ['an order that waits', ledger, held, none],
-  [
-    'times, a table and a key of its own',
-    defineConsumer('Ledger', { allEventsOf: 'Order', effects: 'transaction', order: { fromVersion: 0 } }),
-    held,
-    (stack) => ({
-      consumerName: 'ledger-v1',
-      retry: { giveUpAfter: Duration.minutes(10), keepDeadLettersFor: Duration.days(30) },
-      hold: { deadline: Duration.hours(3), retryAfter: Duration.seconds(30) },
-      inbox: { table: inboxTable(stack), keys: { partitionKey: 'id' }, ttlAttribute: 'ttl' },
-      encryptionKey: new Key(stack, 'Key'),
-      retention: Duration.days(4),
-    }),
-  ],
-  ["the user's own queue and rule", shipping, { ...transactional, events }, ownQueueAndRule],
-]
-
-function withoutDefinitionName(stack: Stack): unknown {
-  return JSON.parse(JSON.stringify(Template.fromStack(stack).toJSON()), (key, value) =>
-    ['OUTBOX_CONSUMER_DEFINITION', 'OUTBOX_INBOX_IS_SHARED', 'VisibilityTimeout'].includes(key)
-      ? undefined
-      : key === 'OUTBOX_SUBSCRIBED'
-        ? value.replace(/&?handles=.*/, '') || undefined
-        : value,
-  )
-}
-
-it.each<[string, ConsumerDefinition, Props, string, boolean[]]>([
-  ['listed types', shipping, none, 'Handler', [true, true, false]],
-  ['an order', ledger, none, 'Handler', [true, false, false]],
-  ['all events', audit, none, 'Handler', [true, true, true]],
-  ["the user's own queue", shipping, ownQueueAndRule, 'Keeper', [true, true, false]],
-])('tells the commands which types have a handler, with %s', (_, definition, props, owner, expected) => {
+it.each<[string, ConsumerDefinition, Props, boolean[]]>([
+  ['listed types', shipping, none, [true, true, false]],
+  ['an order', ledger, none, [true, false, false]],
+  ['all events', audit, none, [true, true, true]],
+  ["the user's own queue", shipping, ownQueueAndRule, [true, true, false]],
+])('tells the commands which types have a handler, with %s', (_, definition, props, expected) => {
   const template = Template.fromStack(setUpDefinedConsumer(definition, props).stack)
   const found = Object.entries(template.findResources('AWS::Lambda::Function')).flatMap(
     ([id, { Properties }]) => {
@@ -120,66 +55,79 @@ it.each<[string, ConsumerDefinition, Props, string, boolean[]]>([
       return hasHandler === undefined ? [] : [id, ['OrderPaid', 'OrderCancelled', 'Other'].map(hasHandler)]
     },
   )
-  expect(found).toEqual([expect.stringContaining(owner), expected])
+  expect(found).toEqual([expect.stringMatching(/^Handler/), expected])
 })
 
-describe('apart from its name, its handled types and its visibility timeout, a definition gives the template of the older form', () => {
-  it.each(PAIRS)('in another app, for %s', (_, definition, older, shared) => {
-    const { stack } = setUpDefinedConsumer(definition, (stack) => ({
-      ...shared(stack),
-      monitoring: false,
-    }))
-    const before = new Stack(new App(), 'Shop')
-    new OutboxConsumer(before, 'Consumer', {
-      consumerName: definition.name,
-      ...older,
-      ...shared(before),
-      eventBus: EventBus.fromEventBusName(before, 'Bus', 'orders'),
-      source: 'orders',
-      handler: handlerFunction(before),
-    } as never)
+const LISTED = { 'detail-type': ['OrderPaid', 'OrderCancelled'] }
+const ANY_TYPE = { 'detail-type': [{ 'anything-but': ['Outbox Heartbeat'] }] }
+const ANY_ORDER = { detail: { metadata: { aggregateType: ['Order'] } } }
 
-    expect(withoutDefinitionName(stack)).toEqual(withoutDefinitionName(before))
-    expect(JSON.stringify(Template.fromStack(stack).toJSON()).includes('OUTBOX_INBOX_IS_SHARED')).toBe(
-      'inbox' in shared(new Stack()),
+it.each<[string, ConsumerDefinition, pattern: object, inbox: string | undefined, waits: boolean]>([
+  ['a transactional inbox', shipping, LISTED, 'transaction', false],
+  ['effects outside', defineConsumer('Mail', { events, effects: 'outside' }), LISTED, 'outside', false],
+  ['all events', audit, ANY_TYPE, undefined, false],
+  [
+    'all events, some with a handler',
+    defineConsumer('Audit', { events, allEvents: true, effects: 'repeatable' }),
+    ANY_TYPE,
+    undefined,
+    false,
+  ],
+  [
+    'all events of an aggregate type',
+    defineConsumer('Audit', { events, allEventsOf: 'Order', effects: 'repeatable' }),
+    ANY_ORDER,
+    undefined,
+    false,
+  ],
+  [
+    'a reported order',
+    defineConsumer('Shipping', { events, effects: 'transaction', order: 'report' }),
+    LISTED,
+    'transaction',
+    false,
+  ],
+  ['an order that waits', ledger, ANY_ORDER, 'transaction', true],
+  [
+    'an order from another version',
+    defineConsumer('Ledger', { allEventsOf: 'Order', effects: 'transaction', order: { fromVersion: 0 } }),
+    ANY_ORDER,
+    'transaction',
+    true,
+  ],
+])(
+  'a definition with %s decides the pattern, the inbox and whether events wait',
+  (_, definition, pattern, inbox, waits) => {
+    const template = Template.fromStack(
+      setUpDefinedConsumer(definition, { replays: true, monitoring: false }).stack,
     )
-    Template.fromStack(stack).hasResourceProperties('AWS::Lambda::Function', {
-      Environment: {
-        Variables: {
-          OUTBOX_CONSUMER_DEFINITION: definition.name,
-        },
-      },
-    })
-  })
+    const environment = variables(template, 'Handler')
 
+    expect(resource(template, 'AWS::Events::Rule', 'ConsumerRule').Properties['EventPattern']).toEqual({
+      source: ['orders'],
+      ...pattern,
+    })
+    expect(environment['OUTBOX_CONSUMER_DEFINITION']).toBe(definition.name)
+    expect(environment['OUTBOX_INBOX_EFFECTS']).toBe(inbox)
+    expect('OUTBOX_HOLD_DEADLINE_SECONDS' in environment).toBe(waits)
+  },
+)
+
+describe('`addConsumer`', () => {
   it.each<readonly [string, TransactionalOutboxProps, UntypedProps]>([
     ['a classic bus', {}, {}],
     ['a custom bus', { customEventBus: {} }, { startFrom: 'earliest' }],
-  ])('with `addConsumer` on %s, here and in another stack', (_, outboxProps, shared) => {
-    const templates = (defined: boolean): unknown[] => {
-      const { stack, outbox } = setUpOutboxStack((stack) => ({
-        ...outboxProps,
-        monitoring: { topic: new Topic(stack, 'Topic'), dashboard: true },
-      }))
-      const other = new Stack(stack.node.root as App, 'Other')
-      const here = { ...shared, handler: handlerFunction(stack) }
-      const there = { ...shared, handler: handlerFunction(other), scope: other }
-      if (defined) {
-        outbox.addConsumer(shipping, here)
-        outbox.addConsumer(ledger, { ...there, id: 'Books', consumerName: 'Books' })
-        expect([...warningsOf(stack), ...warningsOf(other)]).toEqual([])
-      } else {
-        outbox.addConsumer('Shipping', { ...here, events, retry: true, inbox: { effects: 'transaction' } })
-        outbox.addConsumer('Books', { ...there, allEventsOf: 'Order', retry: true, inbox: true, hold: {} })
-      }
-      return [stack, other].map(withoutDefinitionName)
-    }
-
-    expect(templates(true)).toEqual(templates(false))
+  ])('gives no warning on %s, here and in another stack', (_, outboxProps, shared) => {
+    const { stack, outbox } = setUpOutboxStack((stack) => ({
+      ...outboxProps,
+      monitoring: { topic: new Topic(stack, 'Topic'), dashboard: true },
+    }))
+    const other = new Stack(stack.node.root, 'Other')
+    outbox.addConsumer(shipping, { ...shared, handler: handlerFunction(stack) })
+    outbox.addConsumer(ledger, { ...shared, handler: handlerFunction(other), scope: other })
+    expect([...warningsOf(stack), ...warningsOf(other)]).toEqual([])
   })
-})
 
-describe('`addConsumer` with a definition', () => {
   it('names the consumer after the definition, whatever its construct ID is', () => {
     const { stack, outbox } = setUpOutboxStack()
     const consumer = outbox.addConsumer(shipping, { id: 'ShippingConsumer', handler: handlerFunction(stack) })
@@ -197,8 +145,6 @@ describe('`addConsumer` with a definition', () => {
     )
     expect(errorOf(orderPaid, { handler })).toContain('`defineConsumer` returns, got another object')
     expect(errorOf(shipping, undefined)).toContain('Expected props such as `{ handler }`')
-    for (const second of [shipping, { ...shipping, handler }])
-      expect(errorOf('Old', second)).toContain("`addConsumer(definition, { id: 'Old', handler })`")
     expect(errorOf(defineConsumer('Relay', { events, effects: 'outside' }), { handler })).toMatch(
       /'Shop\/Outbox\/Relay' already exists\. Set `id`/,
     )
@@ -214,9 +160,10 @@ it("leaves the member `definition` to an app's subclass", () => {
   class Workflow extends OutboxConsumer {
     readonly definition = 'a state machine'
   }
-  const { stack, outbox } = setUpOutboxStack()
-  const consumer = new Workflow(stack, 'Workflow', { outbox, events, handler: handlerFunction(stack) })
-  expect(consumer).toMatchObject({ definition: 'a state machine', deadLetterBucket: undefined })
+  const { stack, outbox, template } = setUpOutboxStack()
+  const consumer = new Workflow(stack, 'Workflow', shipping, { outbox, handler: handlerFunction(stack) })
+  expect(consumer).toMatchObject({ definition: 'a state machine', consumerName: 'Shipping' })
+  expect(template).not.toThrow()
 })
 
 describe('props beside a definition', () => {
@@ -234,8 +181,8 @@ describe('props beside a definition', () => {
     [shipping, { order: 'fromFirst' }, 'no `order`: the definition decides'],
     [shipping, { inbox: { effects: 'outside' } }, 'no `inbox.effects`: the definition decides'],
     [shipping, { maxReceiveCount: 3 }, 'Set `retry.giveUpAfter` instead'],
-    [shipping, { retry: false }, 'a consumer with a definition always retries'],
-    [shipping, { retry: true }, 'a consumer with a definition always retries'],
+    [shipping, { retry: false }, 'a consumer always retries'],
+    [shipping, { retry: true }, 'a consumer always retries'],
     [shipping, { retry: { giveUpAfter: 60 } }, '`retry.giveUpAfter` to be a Duration'],
     [shipping, { retry: { attempts: 3 } }, 'no `retry.attempts`: `retry` has only giveUpAfter, '],
     [

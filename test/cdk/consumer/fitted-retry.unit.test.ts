@@ -5,7 +5,6 @@ import type { ConsumerDefinition } from '../../../lib/consumer/setup/define-cons
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { ledger, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
-import { olderConsumerErrors } from '../synth-errors.js'
 
 const withTimeout =
   (seconds: number, props: UntypedProps = {}) =>
@@ -21,8 +20,8 @@ function timesOf(definition: ConsumerDefinition, timeout: number, props?: Untype
     monitoring: { topic: new Topic(stack, 'Topic') },
   }))
   expect(warningsOf(stack)).toEqual([])
-  const { giveUpAfter, backoffCap } = consumer.retries ?? {}
-  return [giveUpAfter, backoffCap].map((time) => time?.toMinutes({ integral: false }))
+  const { giveUpAfter, backoffCap } = consumer.retries
+  return [giveUpAfter, backoffCap].map((time) => time.toMinutes({ integral: false }))
 }
 
 const DAY = 24 * 60
@@ -56,12 +55,5 @@ describe("the default times of a definition's retries", () => {
   it('are not shortened for `keepDeadLettersFor`', () => {
     const retry = { keepDeadLettersFor: Duration.days(1) }
     expect(messageOf(() => timesOf(shipping, 3, { retry }))).toContain('Expected `retry.keepDeadLettersFor`')
-  })
-
-  it('do not apply to the older form', () => {
-    const props = withTimeout(14 * 60, { allEventsOf: 'Order', inbox: true, hold: {}, retry: true })
-    expect(olderConsumerErrors(props)).toEqual([
-      expect.stringContaining('Expected `retention` to be more than'),
-    ])
   })
 })

@@ -1,4 +1,4 @@
-import { type App, CfnParameter, CustomResource, Duration, Fn, Stack } from 'aws-cdk-lib'
+import { type App, CfnParameter, Duration, Stack } from 'aws-cdk-lib'
 import { Table } from 'aws-cdk-lib/aws-dynamodb'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import {
@@ -12,12 +12,13 @@ import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { describe, expect, it } from 'vitest'
-import { assertAsDeployed } from '../../../lib/consumer/setup/as-deployed.js'
+import { defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
+import { definitionSettings } from '../../../lib/consumer/setup/definition-settings.js'
 import {
-  consumerName,
   holdSettings,
   inboxTable,
   reportsItemFailures,
+  retrySettings,
 } from '../../../lib/consumer/setup/read-environment.js'
 import { parseSubscribed, subscribedText } from '../../../lib/subscribed-variable.js'
 import {
@@ -26,9 +27,7 @@ import {
   handlerFunction,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
-  type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import {
   messageOf,
@@ -39,6 +38,7 @@ import {
   variablesRead,
   warningsOf,
 } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 import { consumerErrors } from '../synth-errors.js'
 
 const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
@@ -46,13 +46,25 @@ const HEAD = "OutboxConsumer at 'Shop/Outbox/Shipping' cannot be built:\n- "
 const handlerVariables = (props: ConsumerStackProps | ((stack: Stack) => ConsumerStackProps)) =>
   variables(setUpConsumerStack(props).template(), 'Handler')
 
-const olderVariables = (props: UntypedProps | ((stack: Stack) => UntypedProps) = {}) =>
-  variables(setUpOlderConsumerStack(props).template(), 'Handler')
+const PAID_ONLY = subscribedText({ eventTypes: ['OrderPaid'], handledTypes: ['OrderPaid'] })
 
-const queueVariable = {
+/** What every handler gets. The tests of `retry` check the values that are left open here. */
+const COMMON_VARIABLES = {
+  OUTBOX_CONSUMER_NAME: 'Shipping',
+  OUTBOX_CONSUMER_DEFINITION: 'Shipping',
   OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: expect.stringContaining('OutboxShippingQueue'),
-  OUTBOX_SUBSCRIBED: subscribedText({ eventTypes: ['OrderPaid'] }),
+  OUTBOX_SUBSCRIBED: PAID_ONLY,
+  OUTBOX_RETRY_GIVE_UP_SECONDS: expect.any(String),
+  OUTBOX_RETRY_BASE_SECONDS: expect.any(String),
+  OUTBOX_RETRY_CAP_SECONDS: expect.any(String),
+  OUTBOX_CONSUMER_RETENTION_SECONDS: expect.any(String),
+  OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: expect.any(String),
+  OUTBOX_CONSUMER_QUEUE_URL: expect.any(String),
+  OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: expect.any(String),
+  OUTBOX_CONSUMER_DEAD_LETTER_BUCKET: expect.any(String),
 }
+
+const repeatable = (name: string) => defineConsumer(name, { events: [orderPaid], effects: 'repeatable' })
 
 const sharedTable = (stack: Stack) => ({
   table: Table.fromTableName(stack, 'Orders', 'orders'),
@@ -60,18 +72,18 @@ const sharedTable = (stack: Stack) => ({
 })
 
 describe("the handler's environment", () => {
-  it("has the consumer's name, and the queue that accepts partial responses, in the older form", () => {
-    expect(olderVariables()).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
-    expect(olderVariables({ consumerName: 'ship' })).toEqual({
-      ...queueVariable,
+  it("has the consumer's name, and the queue that accepts partial responses", () => {
+    expect(handlerVariables({})).toEqual(COMMON_VARIABLES)
+    expect(handlerVariables({ consumerName: 'ship' })).toEqual({
+      ...COMMON_VARIABLES,
       OUTBOX_CONSUMER_NAME: 'ship',
     })
   })
 
-  it('describes the inbox table that `inbox: true` creates', () => {
-    expect(olderVariables({ inbox: true })).toEqual({
-      ...queueVariable,
-      OUTBOX_CONSUMER_NAME: 'Shipping',
+  it('describes the inbox table that the construct creates', () => {
+    expect(handlerVariables(TRANSACTIONAL)).toEqual({
+      ...COMMON_VARIABLES,
+      OUTBOX_INBOX_EFFECTS: 'transaction',
       OUTBOX_INBOX_TABLE_NAME: expect.stringContaining('OutboxShippingInbox'),
       OUTBOX_INBOX_PARTITION_KEY: 'pk',
       OUTBOX_INBOX_SORT_KEY: '',
@@ -82,6 +94,7 @@ describe("the handler's environment", () => {
 
   it('describes an inbox in an existing table, with default or given names', () => {
     expect(handlerVariables((stack) => ({ ...TRANSACTIONAL, inbox: sharedTable(stack) }))).toMatchObject({
+      OUTBOX_INBOX_IS_SHARED: 'true',
       OUTBOX_INBOX_TABLE_NAME: 'orders',
       OUTBOX_INBOX_PARTITION_KEY: 'pk',
       OUTBOX_INBOX_SORT_KEY: 'sk',
@@ -111,10 +124,10 @@ describe("the handler's environment", () => {
   })
 
   it('is set on the function when the handler is an alias', () => {
-    const { template } = setUpOlderConsumerStack((stack) => ({
+    const { template } = setUpConsumerStack((stack) => ({
       handler: handlerFunction(stack).addAlias('live'),
     }))
-    expect(variables(template(), 'Handler')).toEqual({ ...queueVariable, OUTBOX_CONSUMER_NAME: 'Shipping' })
+    expect(variables(template(), 'Handler')).toEqual(COMMON_VARIABLES)
     const { FunctionName } = resource(
       template(),
       'AWS::Lambda::EventSourceMapping',
@@ -133,15 +146,18 @@ describe("the handler's environment", () => {
   })
 })
 
-describe('the variable that says what is subscribed, in the older form', () => {
+describe('the variable that says what is subscribed', () => {
   const subscribed = ({ template }: ConsumerStackSetup) =>
     variables(template(), 'Handler')['OUTBOX_SUBSCRIBED']
-  const withVariables = (environment: (stack: Stack) => Record<string, string>, props: UntypedProps = {}) =>
-    setUpOlderConsumerStack((stack) => ({
+  const withVariables = (
+    environment: (stack: Stack) => Record<string, string>,
+    props: ConsumerStackProps = {},
+  ) =>
+    setUpConsumerStack((stack) => ({
       ...props,
       handler: handlerFunction(stack, 'Handler', { environment: environment(stack) }),
     }))
-  const hundred = Array.from({ length: 100 }, (_, index) => `OrderStep${index}`)
+  const hundred = Array.from({ length: 100 }, (_, index) => ({ ...orderPaid, type: `OrderStep${index}` }))
 
   it('is set for a consumer that has every feature, writes events and uses resources of its own', () => {
     const setup = withVariables(
@@ -150,67 +166,60 @@ describe('the variable that says what is subscribed, in the older form', () => {
         TOPIC: new Topic(stack, 'News').topicArn,
         HOST: `shop.${stack.region}.${stack.urlSuffix}`,
       }),
-      { allEventsOf: 'Order', inbox: true, hold: {}, retry: true },
+      ORDERED,
     )
     setup.outbox.grantWrite(setup.consumer.handler)
-    expect(subscribed(setup)).toBe(subscribedText({ aggregateTypes: ['Order'] }))
+    expect(subscribed(setup)).toBe(subscribedText({ aggregateTypes: ['Order'], handledTypes: ['OrderPaid'] }))
+    expect(warningsOf(setup.stack)).toEqual([])
   })
 
   it('needs five bytes for each of a hundred types', () => {
-    expect(subscribed(setUpOlderConsumerStack({ events: hundred }))).toHaveLength(505)
+    const text = subscribed(setUpConsumerStack({ definition: { events: hundred } }))
+    expect(text).toHaveLength('types=&handles=types'.length + 100 * 5 - 1)
   })
 
   it('has the types that the app adds to the rule', () => {
-    const setup = setUpOlderConsumerStack()
+    const setup = setUpConsumerStack()
     setup.consumer.rule.addEventPattern({ detailType: ['OrderLost'] })
-    expect(subscribed(setup)).toBe(subscribedText({ eventTypes: ['OrderPaid', 'OrderLost'] }))
+    expect(subscribed(setup)).toBe(
+      subscribedText({ eventTypes: ['OrderPaid', 'OrderLost'], handledTypes: ['OrderPaid'] }),
+    )
   })
 
   it('has the types of a subscriber on a custom event bus', () => {
     const { stack, outbox, template } = setUpOutboxStack({ customEventBus: true })
-    outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack) })
-    expect(variables(template(), 'Handler')).toMatchObject(queueVariable)
+    outbox.addConsumer(repeatable('Shipping'), { handler: handlerFunction(stack) })
+    expect(variables(template(), 'Handler')).toMatchObject(COMMON_VARIABLES)
   })
 
-  it.each<[string, UntypedProps | ((stack: Stack) => UntypedProps)]>([
-    ['`allEvents`', { allEvents: true }],
-    [
-      'a type that only the deployment knows',
-      (stack) => ({ events: ['OrderPaid', new CfnParameter(stack, 'Type').valueAsString] }),
-    ],
-    [
-      "the user's own queue and rule",
-      (stack) => ({
-        queue: new Queue(stack, 'Own', {
-          visibilityTimeout: Duration.minutes(1),
-          deadLetterQueue: { queue: new Queue(stack, 'Dead'), maxReceiveCount: 5 },
-        }),
-        rule: Rule.fromEventRuleArn(stack, 'OwnRule', 'arn:aws:events:eu-west-1:111122223333:rule/own'),
+  it('has only the handled types with `allEvents`', () => {
+    const setup = setUpConsumerStack({ definition: { allEvents: true } })
+    expect(subscribed(setup)).toBe(subscribedText({ handledTypes: '*' }))
+  })
+
+  it('has only the handled types if the rule has a type that only the deployment knows', () => {
+    const setup = setUpConsumerStack()
+    setup.consumer.rule.addEventPattern({ detailType: [new CfnParameter(setup.stack, 'Type').valueAsString] })
+    expect(subscribed(setup)).toBe(subscribedText({ handledTypes: ['OrderPaid'] }))
+  })
+
+  it("has only the handled types with the user's own queue and rule", () => {
+    const setup = setUpConsumerStack((stack) => ({
+      queue: new Queue(stack, 'Own', {
+        deadLetterQueue: {
+          queue: new Queue(stack, 'Dead', { retentionPeriod: Duration.days(14) }),
+          maxReceiveCount: 250,
+        },
       }),
-    ],
-  ])('is left out with %s', (_, props) => {
-    expect(subscribed(setUpOlderConsumerStack(props))).toBeUndefined()
+      rule: Rule.fromEventRuleArn(stack, 'OwnRule', 'arn:aws:events:eu-west-1:111122223333:rule/own'),
+    }))
+    expect(subscribed(setup)).toBe(subscribedText({ handledTypes: ['OrderPaid'] }))
   })
 
-  it.each<[string, (stack: Stack) => string]>([
-    ['is long', () => 'x'.repeat(3_200)],
-    ['is long in bytes', () => '語'.repeat(1_100)],
-    ['is a parameter', (stack) => new CfnParameter(stack, 'Key').valueAsString],
-    ['contains an import', () => `key=${Fn.importValue('Key')}`],
-    ['is a dynamic reference', () => '{{resolve:ssm:key}}'],
-    [
-      'comes from a custom resource',
-      (stack) => new CustomResource(stack, 'Key', { serviceToken: 'arn' }).getAttString('KeyId'),
-    ],
-  ])('gives way to a variable that %s', (_, value) => {
-    const setup = withVariables((stack) => ({ OWN: value(stack) }), { events: hundred })
-    expect(subscribed(setup)).toBeUndefined()
-  })
-
-  it('gives way to a variable that an override adds later', () => {
-    const setup = setUpOlderConsumerStack()
-    override(setup.consumer.handler, 'Environment.Variables.OWN', 'x'.repeat(3_800))
-    expect(subscribed(setup)).toBeUndefined()
+  it("stays if the app's variables leave no room, and synth warns about their size", () => {
+    const setup = withVariables(() => ({ OWN: 'x'.repeat(3_800) }))
+    expect(subscribed(setup)).toBe(PAID_ONLY)
+    expect(warningsOf(setup.stack)).toEqual([expect.stringContaining('serverless-outbox:variablesSize')])
   })
 })
 
@@ -221,18 +230,40 @@ describe('a handler that cannot run `createConsumer`', () => {
     return warningsOf(stack).filter((text) => text.includes('handlerRuntime'))
   }
 
-  it('gets a warning that says which parts of `retry` still work', () => {
-    const { stack } = setUpOlderConsumerStack((scope) => ({
-      retry: true,
+  const setUpPython = () =>
+    setUpConsumerStack((scope) => ({
       handler: handlerFunction(scope, 'Handler', {
         runtime: Runtime.PYTHON_3_13,
         code: Code.fromInline('pass'),
-        timeout: Duration.seconds(10),
+        timeout: Duration.seconds(20),
       }),
     }))
+
+  it('gets the rule, the mapping, retries at a fixed interval and the dead-letter queue', () => {
+    const template = setUpPython().template()
+    const propertiesOf = (type: string, id: string) =>
+      resource(template, type, `OutboxShipping${id}`).Properties
+    const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^OutboxShipping${id}`), 'Arn'] })
+    expect(propertiesOf('AWS::Events::Rule', 'Rule')).toMatchObject({
+      EventPattern: { 'detail-type': ['OrderPaid'] },
+      Targets: [{ Arn: arnOf('Queue') }],
+    })
+    expect(propertiesOf('AWS::Lambda::EventSourceMapping', 'Mapping')).toMatchObject({
+      EventSourceArn: arnOf('Queue'),
+      FunctionName: { Ref: expect.stringMatching(/^Handler/) },
+    })
+    // Only this count ends the tries, so the queue gets no extra receives for a function that does not run.
+    expect(propertiesOf('AWS::SQS::Queue', 'Queue')).toMatchObject({
+      VisibilityTimeout: 120,
+      RedrivePolicy: { deadLetterTargetArn: arnOf('DeadLetterQueue'), maxReceiveCount: 219 },
+    })
+  })
+
+  it('gets a warning that says which parts of `retry` still work', () => {
+    const { stack } = setUpPython()
     const [warning, ...others] = warningsOf(stack)
     expect(warning).toMatch(
-      /runs python3\.13.*`consumer-failing` never fires.* \d{3} times, 60 s apart.*in S3.*handlerRuntime]/,
+      /runs python3\.13.*`consumer-failing` never fires.* 219 times, 120 s apart.*in S3.*handlerRuntime]/,
     )
     expect(warning).not.toMatch(/uplicates|order/)
     expect(others).toEqual([])
@@ -240,15 +271,12 @@ describe('a handler that cannot run `createConsumer`', () => {
 
   it.each([
     ['java21', TRANSACTIONAL, /runs java21.*Duplicates are not skipped.*handlerRuntime]/],
+    ['ruby3.4', {}, /runs ruby3\.4.*Waits do not grow.*handlerRuntime]/],
     ['dotnet8', ORDERED, /not put in order.*handlerRuntime]/],
     ['provided.al2023', TRANSACTIONAL, /custom runtime.* If it does not.*handlerRuntimeUnknown]/],
     [undefined, TRANSACTIONAL, /container image.* If it does not.*handlerRuntimeUnknown]/],
   ])('is warned about with the runtime %s', (runtime, props, text) => {
     expect(warningsFor(runtime, setUpConsumerStack(props))).toEqual([expect.stringMatching(text)])
-  })
-
-  it('is fine without `retry`, `inbox` and `hold`', () => {
-    expect(warningsFor('ruby3.4', setUpOlderConsumerStack())).toEqual([])
   })
 })
 
@@ -269,11 +297,10 @@ it.each([
 })
 
 describe('createConsumer', () => {
-  const environment = olderVariables({ allEventsOf: 'Order', inbox: true, hold: {} })
+  const environment = handlerVariables(ORDERED)
 
-  it("reads the consumer's name and inbox from the handler's environment", () => {
-    expect(consumerName({}, environment)).toBe('Shipping')
-    expect(inboxTable({ effects: 'transaction' }, environment)).toEqual({
+  it("reads the inbox from the handler's environment", () => {
+    expect(inboxTable(environment)).toEqual({
       tableName: environment['OUTBOX_INBOX_TABLE_NAME'],
       keys: { partitionKey: 'pk' },
       ttlAttribute: 'expiresAt',
@@ -282,22 +309,38 @@ describe('createConsumer', () => {
   })
 
   it("reads the default `hold` settings from the handler's environment", () => {
-    expect(holdSettings({}, environment)).toMatchObject({
-      deadlineSeconds: 91 * 60,
+    expect(holdSettings(environment)).toMatchObject({
+      deadlineSeconds: (24 * 60 + 15 + 91) * 60,
       retrySeconds: 10,
     })
   })
 
-  it('reads every variable that the construct sets', () => {
-    const read = variablesRead((variables) => {
-      consumerName({}, variables)
-      inboxTable({ effects: 'transaction' }, variables)
-      holdSettings({}, variables)
-      parseSubscribed(variables)
-      reportsItemFailures({ reportBatchItemFailures: true }, variables, 'arn')
-      assertAsDeployed({ inbox: { effects: 'transaction' }, hold: { from: { kind: 'here' } } }, variables)
-    }, environment)
-    expect(read.toSorted()).toEqual(Object.keys(environment).toSorted())
+  const definition = defineConsumer('Shipping', { events: [orderPaid], ...ORDERED.definition })
+  const settingsOf = (variables: Record<string, string>) =>
+    definitionSettings(definition, { OrderPaid: () => {} }, undefined, variables)
+
+  it("takes the consumer's name from the handler's environment", () => {
+    expect(settingsOf(handlerVariables({ ...ORDERED, consumerName: 'ship' })).name).toBe('ship')
+  })
+
+  it('reads every variable that the construct sets, except the bucket, which is for the commands', () => {
+    const shared = handlerVariables((stack) => ({ ...ORDERED, inbox: sharedTable(stack) }))
+    const lambdaVariable = 'AWS_LAMBDA_INITIALIZATION_TYPE'
+    const read = variablesRead(
+      (variables) => {
+        reportsItemFailures(settingsOf(variables), variables, 'arn')
+        inboxTable(variables)
+        holdSettings(variables)
+        retrySettings(variables)
+        parseSubscribed(variables)
+      },
+      { ...shared, [lambdaVariable]: 'on-demand' },
+    )
+    expect(Object.keys(shared).filter((name) => !read.includes(name))).toEqual([
+      'OUTBOX_CONSUMER_DEAD_LETTER_BUCKET',
+    ])
+    // The construct sets the second one only for the user's own mapping.
+    expect(read.filter((name) => !(name in shared))).toEqual([lambdaVariable, 'OUTBOX_CONSUMER_QUEUE_ARN'])
   })
 })
 
@@ -326,7 +369,7 @@ describe('validating the handler', () => {
 
   it('rejects a second consumer on the same function, because it would replace the environment', () => {
     const { outbox, consumer } = setUpConsumerStack()
-    const run = () => outbox.addConsumer('Billing', { events: ['OrderPaid'], handler: consumer.handler })
+    const run = () => outbox.addConsumer(repeatable('Billing'), { handler: consumer.handler })
     expect(messageOf(run)).toBe(
       "OutboxConsumer at 'Shop/Outbox/Billing' cannot be built:\n- Expected `handler` to serve one consumer, got the function at 'Shop/Handler', which already serves the one at 'Shop/Outbox/Shipping'. Create a function for each; they can share their code.",
     )

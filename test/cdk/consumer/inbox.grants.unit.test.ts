@@ -3,9 +3,7 @@ import {
   type ConsumerStackProps,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
-  type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { type Attempt, simulator } from '../simulated-iam.js'
 
@@ -19,9 +17,6 @@ const PROGRESS = 'INBOX-ORDER#Shipping#Order#1'
 
 const simulateHandler = (props: ConsumerStackProps) =>
   simulator(setUpConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
-
-const simulateOlderHandler = (props: UntypedProps) =>
-  simulator(setUpOlderConsumerStack(props).template(), 'HandlerServiceRoleDefaultPolicy')
 
 const QUEUE_REQUESTS: readonly Attempt[] = [
   { action: 'sqs:ReceiveMessage', resource: QUEUE },
@@ -118,48 +113,6 @@ describe("a handler with `effects: 'outside'`", () => {
 
   it('may not read records in a batch', async () => {
     expect(await outside(inboxRequest('BatchGetItem', [HANDLED]))).toBe('ImplicitlyDenied')
-  })
-})
-
-describe('a handler in the older form', () => {
-  const plain = simulateOlderHandler({})
-  const transactional = simulateOlderHandler({ inbox: { effects: 'transaction' } })
-  const sendDeadLetter: Attempt = { action: 'sqs:SendMessage', resource: DEAD_LETTERS }
-
-  it.each([
-    ['no inbox', plain],
-    ['a transactional inbox', transactional],
-  ])('may not send to its dead-letter queue, with %s and no `retry`', async (_, handler) => {
-    expect(await handler(sendDeadLetter)).toBe('ImplicitlyDenied')
-  })
-
-  it('may send to its dead-letter queue with `hold` and no `retry`', async () => {
-    const holding = simulateOlderHandler({ allEventsOf: 'Order', inbox: true, hold: {} })
-    expect(await holding(sendDeadLetter)).toBe('Allowed')
-  })
-
-  it('has only the permissions for its `inbox.effects`', async () => {
-    expect(await transactional(inboxRequest('PutItem', [HANDLED], TRANSACTION))).toBe('Allowed')
-    expect(await transactional(inboxRequest('PutItem', [HANDLED]))).toBe('ImplicitlyDenied')
-  })
-})
-
-describe('a handler with `inbox: true`', () => {
-  const either = simulateOlderHandler({ inbox: true })
-  const attempts = (key: string): Attempt[] => [
-    inboxRequest('PutItem', [key], TRANSACTION),
-    ...['BatchGetItem', 'GetItem', 'PutItem', 'UpdateItem', 'DeleteItem'].map((action) =>
-      inboxRequest(action, [key]),
-    ),
-  ]
-
-  it('has the permissions for both kinds of `effects`', async () => {
-    for (const attempt of [...attempts(HANDLED), inboxRequest('PutItem', [PROGRESS], TRANSACTION)])
-      expect(await either(attempt)).toBe('Allowed')
-  })
-
-  it.each(OTHER_KEYS)('may not touch %s', async (key) => {
-    for (const attempt of attempts(key)) expect(await either(attempt)).toBe('ImplicitlyDenied')
   })
 })
 

@@ -13,41 +13,37 @@ import {
   type ConsumerStackProps,
   handlerFunction,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
 import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
 import { orderPaid } from '../../support/events.js'
-import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
+import { consumerErrors } from '../synth-errors.js'
 
 const STRING = AttributeType.STRING
 const HERE = { account: '111122223333', region: 'eu-west-1' }
 const OTHER_REGION = { ...HERE, region: 'us-east-1' }
 const OTHER_ACCOUNT = { ...HERE, account: '444455556666' }
 
-it.each([
-  ["`effects: 'transaction'`", () => setUpConsumerStack(TRANSACTIONAL)],
-  ['`inbox: true`', () => setUpOlderConsumerStack({ inbox: true })],
-])('%s creates a retained on-demand table with TTL and point-in-time recovery', (_, setUp) => {
-  const { template, consumer } = setUp()
-  const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
-  expect(Properties).toMatchObject({
-    KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
-    BillingMode: 'PAY_PER_REQUEST',
-    TimeToLiveSpecification: { AttributeName: 'expiresAt', Enabled: true },
-    Replicas: [{ PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true } }],
-  })
-  expect(Properties).not.toHaveProperty('StreamSpecification')
-  expect(rest).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' })
-  expect(consumer.inboxTable).toBeInstanceOf(TableV2)
-})
+it.each(['transaction', 'outside'] as const)(
+  "`effects: '%s'` creates a retained on-demand table with TTL and point-in-time recovery",
+  (effects) => {
+    const { template, consumer } = setUpConsumerStack({ definition: { effects } })
+    const { Properties, ...rest } = resource(template(), 'AWS::DynamoDB::GlobalTable', 'OutboxShippingInbox')
+    expect(Properties).toMatchObject({
+      KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
+      BillingMode: 'PAY_PER_REQUEST',
+      TimeToLiveSpecification: { AttributeName: 'expiresAt', Enabled: true },
+      Replicas: [{ PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true } }],
+    })
+    expect(Properties).not.toHaveProperty('StreamSpecification')
+    expect(rest).toMatchObject({ DeletionPolicy: 'Retain', UpdateReplacePolicy: 'Retain' })
+    expect(consumer.inboxTable).toBeInstanceOf(TableV2)
+  },
+)
 
-it.each([
-  ["with `effects: 'repeatable'`", setUpConsumerStack],
-  ['in the older form without `inbox`', setUpOlderConsumerStack],
-])('a consumer %s creates no table', (_, setUp) => {
-  const { template, consumer } = setUp()
+it("a consumer with `effects: 'repeatable'` creates no table", () => {
+  const { template, consumer } = setUpConsumerStack()
   template().resourceCountIs('AWS::DynamoDB::GlobalTable', 1)
   expect(consumer.inboxTable).toBeUndefined()
 })
@@ -235,16 +231,6 @@ describe('validating `inbox`', () => {
     ],
   ])('rejects %s', (_, props, error) => {
     expect(consumerErrors({ ...TRANSACTIONAL, ...props })).toEqual([error])
-  })
-
-  it.each<[string, UntypedProps, string]>([
-    [
-      'an unknown value for `effects`',
-      { inbox: { effects: 'inside' } },
-      "Expected `inbox.effects` to be 'transaction' or 'outside', got `inside` (string)",
-    ],
-  ])('rejects %s in the older form', (_, props, error) => {
-    expect(olderConsumerErrors(props)).toEqual([error])
   })
 
   it.each<[string, UntypedProps]>([

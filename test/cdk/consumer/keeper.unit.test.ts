@@ -2,10 +2,12 @@ import { Duration, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
+import { defineConsumer } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { ENVIRONMENT, parseKeeperEnvironment } from '../../../lib/environment.js'
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, variables, variablesRead } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 
 const forever = setUpConsumerStack().template()
 
@@ -64,8 +66,8 @@ it('the keeper reads every environment variable that the construct sets for it',
 it("the keeper runs in the outbox's VPC, unless it is in another stack", () => {
   const { stack, outbox } = setUpOutboxStack((stack) => ({ vpc: new Vpc(stack, 'Vpc') }))
   const other = new Stack(stack.node.root, 'Other')
-  for (const scope of [stack, other])
-    outbox.addConsumer('Mail', { scope, events: ['OrderPaid'], handler: handlerFunction(scope), retry: true })
+  const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' })
+  for (const scope of [stack, other]) outbox.addConsumer(mail, { scope, handler: handlerFunction(scope) })
   const networkOf = (scope: Stack, id: string) =>
     resource(Template.fromStack(scope), 'AWS::Lambda::Function', id).Properties['VpcConfig']
   const { SubnetIds } = networkOf(stack, 'OutboxSweeper') as { SubnetIds: unknown }

@@ -3,12 +3,11 @@ import { expect, it } from 'vitest'
 import { warningsOf } from '../../support/cdk/outbox-stack.js'
 import { setUpExistingApp } from './set-up-existing-app.js'
 
-it.each([true, false])('warns if reading dead letters would move them on (retry: %s)', (retry) => {
+it('warns if reading dead letters would move them on', () => {
   const { stack } = setUpExistingApp((stack) => ({
     dead: { deadLetterQueue: { queue: new Queue(stack, 'Parked'), maxReceiveCount: 1 } },
-    consumer: { retry },
   }))
   const warnings = warningsOf(stack).filter((text) => text.includes('deadLettersMoveOn'))
   expect(warnings).toEqual([expect.stringContaining("'Shop/Dead' has a dead-letter queue of its own")])
-  expect(warnings[0]?.includes('keeper')).toBe(retry)
+  expect(warnings[0]).toContain('keeper')
 })

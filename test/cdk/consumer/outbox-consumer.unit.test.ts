@@ -9,6 +9,8 @@ import { consumerInOtherStack, handlerFunction } from '../../support/cdk/consume
 import { override, resource } from '../../support/cdk/outbox-stack.js'
 import { orderPaid } from '../../support/events.js'
 
+const definition = defineConsumer('Consumer', { events: [orderPaid], effects: 'outside' })
+
 interface ShopSetup {
   readonly app: App
   readonly shop: Stack
@@ -23,7 +25,7 @@ function setUpShop(eventBus?: (stack: Stack) => EventBus): ShopSetup {
 }
 
 const busOf = (stack: Stack): unknown =>
-  resource(Template.fromStack(stack), 'AWS::Events::Rule', 'Consumer').Properties['EventBusName']
+  resource(Template.fromStack(stack), 'AWS::Events::Rule', 'ConsumerRule').Properties['EventBusName']
 
 const json = (stack: Stack): string => JSON.stringify(Template.fromStack(stack).toJSON())
 
@@ -32,10 +34,9 @@ describe('a consumer in another stack', () => {
     const { app, shop: producer } = setUpShop(
       (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }),
     )
-    const consumer = consumerInOtherStack(app, (stack) => ({
+    const consumer = consumerInOtherStack(app, definition, (stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
       source: 'orders',
-      events: ['OrderPaid'],
       handler: handlerFunction(stack),
     }))
     expect(busOf(consumer)).toBe('company')
@@ -50,9 +51,8 @@ describe('a consumer in another stack', () => {
     ['with a given name', (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' })],
   ])('uses a bus %s without an export, and is deployed after the outbox', (_, eventBus) => {
     const { app, shop: producer, outbox } = setUpShop(eventBus)
-    const consumer = consumerInOtherStack(app, (stack) => ({
+    const consumer = consumerInOtherStack(app, definition, (stack) => ({
       outbox,
-      events: ['OrderPaid'],
       handler: handlerFunction(stack),
     }))
     const [{ Properties: bus } = { Properties: {} }] = Object.values(
@@ -67,32 +67,24 @@ describe('a consumer in another stack', () => {
 
   it('follows a bus that is renamed later', () => {
     const { app, outbox } = setUpShop()
-    const consumer = consumerInOtherStack(app, (stack) => ({
+    const consumer = consumerInOtherStack(app, definition, (stack) => ({
       outbox,
-      events: ['OrderPaid'],
       handler: handlerFunction(stack),
     }))
     override(outbox.eventBus, 'Name', 'team-orders')
     expect(busOf(consumer)).toBe('team-orders')
   })
 
-  it.each(['Consumer', defineConsumer('Consumer', { events: [orderPaid], effects: 'outside' })])(
-    "is put into its function's stack, as if that were its `scope` (%#)",
-    (consumer) => {
-      const templates = (hasScope: boolean): string[] => {
-        const { app, shop, outbox } = setUpShop()
-        const stack = new Stack(app, 'Shipping')
-        const props = {
-          handler: handlerFunction(stack),
-          ...(typeof consumer === 'string' && { events: ['OrderPaid'] }),
-          ...(hasScope && { scope: stack }),
-        }
-        expect(outbox.addConsumer(consumer as never, props as never).node.path).toBe('Shipping/Consumer')
-        return [shop, stack].map(json)
-      }
-      expect(templates(false)).toEqual(templates(true))
-    },
-  )
+  it("is put into its function's stack, as if that were its `scope`", () => {
+    const templates = (hasScope: boolean): string[] => {
+      const { app, shop, outbox } = setUpShop()
+      const stack = new Stack(app, 'Shipping')
+      const props = { handler: handlerFunction(stack), ...(hasScope && { scope: stack }) }
+      expect(outbox.addConsumer(definition, props).node.path).toBe('Shipping/Consumer')
+      return [shop, stack].map(json)
+    }
+    expect(templates(false)).toEqual(templates(true))
+  })
 
   it.each([
     ['Shop', 'Shop/Outbox/Consumer'],
@@ -102,16 +94,15 @@ describe('a consumer in another stack', () => {
     const stack = name === 'Shop' ? shop : new Stack(app, name)
     const version = handlerFunction(stack).currentVersion
     const handler = new Alias(new NestedStack(stack, 'Releases'), 'Live', { aliasName: 'live', version })
-    expect(outbox.addConsumer('Consumer', { events: ['OrderPaid'], handler }).node.path).toBe(path)
+    expect(outbox.addConsumer(definition, { handler }).node.path).toBe(path)
     expect(() => app.synth()).not.toThrow()
   })
 
   it('can be created by addConsumer with `scope`', () => {
     const { app, outbox } = setUpShop()
     const stack = new Stack(app, 'Shipping')
-    const consumer = outbox.addConsumer('Consumer', {
+    const consumer = outbox.addConsumer(definition, {
       scope: stack,
-      events: ['OrderPaid'],
       handler: handlerFunction(stack),
     })
     expect(consumer.node.path).toBe('Shipping/Consumer')
@@ -121,8 +112,8 @@ describe('a consumer in another stack', () => {
 
 it("a consumer in the outbox's stack refers to the bus with Ref", () => {
   const { shop: stack, outbox } = setUpShop()
-  outbox.addConsumer('Consumer', { events: ['OrderPaid'], handler: handlerFunction(stack) })
+  outbox.addConsumer(definition, { handler: handlerFunction(stack) })
   expect(
-    resource(Template.fromStack(stack), 'AWS::Events::Rule', 'OutboxConsumer').Properties['EventBusName'],
+    resource(Template.fromStack(stack), 'AWS::Events::Rule', 'OutboxConsumerRule').Properties['EventBusName'],
   ).toEqual({ Ref: expect.stringMatching(/^OutboxEventBus/) })
 })

@@ -2,13 +2,15 @@ import { Annotations, CfnParameter, Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { CfnPipe } from 'aws-cdk-lib/aws-pipes'
+import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { consumerSettings } from '../../../lib/cdk/consumer/consumer-settings.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { ledger } from '../../support/cdk/defined-consumer.js'
 import { messageOf, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
-import { setUpExistingApp } from './set-up-existing-app.js'
+import { existingConsumer, setUpExistingApp } from './set-up-existing-app.js'
 
 describe('a consumer with an existing queue', () => {
   it('leaves the queues, their policies, the rule and the mapping as they were', () => {
@@ -39,6 +41,12 @@ describe('a consumer with an existing queue', () => {
     })
   })
 
+  it('retries for less than a day if the queue keeps messages for only a day', () => {
+    const { stack, template } = setUpExistingApp({ queue: { retentionPeriod: Duration.days(1) } })
+    expect(variables(template(), 'Handler')['OUTBOX_RETRY_GIVE_UP_SECONDS']).toBe(String(86_400 / 2))
+    expect(warningsOf(stack)).toEqual([])
+  })
+
   it('enables partial responses only for a mapping that it creates, because the function is updated first', () => {
     const name = 'OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN'
     expect(variables(setUpExistingApp().template(), 'Handler')).not.toHaveProperty(name)
@@ -58,8 +66,14 @@ describe('a consumer with an existing queue', () => {
     const { stack, dead } = setUpExistingApp({ withoutMapping: true, withoutConsumer: true })
     const other = new Stack(stack.node.root, 'Other')
     const [eventBus, queue, rule] = ['Bus', 'Mine', 'MyRule'].map((id) => stack.node.findChild(id))
-    const props = { eventBus, queue, rule, source: 'orders', events: ['OrderPaid'], retry: true }
-    const consumer = new OutboxConsumer(other, 'Consumer', {
+    const props = {
+      eventBus,
+      queue,
+      rule,
+      source: 'orders',
+      monitoring: { topic: new Topic(other, 'Pager') },
+    }
+    const consumer = new OutboxConsumer(other, 'Consumer', existingConsumer, {
       ...props,
       handler: handlerFunction(other),
     } as never)
@@ -111,7 +125,7 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   [
     'too low a `maxReceiveCount` for `retry`',
     (stack) => withReceiveCount(stack, 3),
-    `to be at least ${consumerSettings('Any', { retry: true }).maxReceiveCount}, got 3`,
+    `to be at least ${consumerSettings(existingConsumer, {}).maxReceiveCount}, got 3`,
   ],
   [
     'a `maxReceiveCount` that is only known at deployment',
@@ -119,13 +133,13 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
     'plain numbers',
   ],
   [
-    'too low a `maxReceiveCount` for `hold`',
-    { consumer: { events: undefined, allEventsOf: 'Order', hold: {}, retry: false } },
-    'Every wait of `hold`',
+    'too low a `maxReceiveCount` for an ordered consumer',
+    { definition: ledger },
+    `to be at least ${consumerSettings(ledger, {}).maxReceiveCount}, got 250`,
   ],
   [
-    'too short a retention for `retry`',
-    { queue: { retentionPeriod: Duration.days(1) } },
+    'too short a retention for `retry.giveUpAfter`',
+    { queue: { retentionPeriod: Duration.days(1) }, consumer: { retry: { giveUpAfter: Duration.days(1) } } },
     'at most half of `retention`',
   ],
   [
@@ -169,30 +183,19 @@ it('synth refuses a mapping that is added after the consumer', () => {
   expect(messageOf(template)).toContain('Call `addEventSource` before')
 })
 
-it('synth accepts any `maxReceiveCount` without `retry`', () => {
-  const { stack } = setUpExistingApp((stack) => ({
-    ...withReceiveCount(stack, 3),
-    consumer: { retry: false },
-  }))
-  expect(warningsOf(stack)).toEqual([])
-})
-
 it('synth warns about a second function that reads the queue', () => {
   const { stack, connect } = setUpExistingApp()
   connect(handlerFunction(stack, 'Old'))
   expect(warningsOf(stack)).toEqual([expect.stringContaining('bypass this consumer')])
 })
 
-it.each([true, false])(
-  'synth warns about a function that drains the dead letters, with `retry: %s`',
-  (retry) => {
-    const { stack, dead } = setUpExistingApp({ consumer: { retry } })
-    handlerFunction(stack, 'Drain').addEventSource(new SqsEventSource(dead))
-    expect(warningsOf(stack)).toEqual([
-      expect.stringMatching(/Shop\/Drain.* reads the dead-letter queue at 'Shop\/Dead'.*--resend.*isLastTry/),
-    ])
-  },
-)
+it('synth warns about a function that drains the dead letters', () => {
+  const { stack, dead } = setUpExistingApp()
+  handlerFunction(stack, 'Drain').addEventSource(new SqsEventSource(dead))
+  expect(warningsOf(stack)).toEqual([
+    expect.stringMatching(/Shop\/Drain.* reads the dead-letter queue at 'Shop\/Dead'.*--resend.*isLastTry/),
+  ])
+})
 
 it('the warning about a function that drains the dead letters can be acknowledged', () => {
   const { stack, dead } = setUpExistingApp()

@@ -5,8 +5,9 @@ import { Queue, QueueEncryption, type QueueProps } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
-import { setUpExistingApp } from './set-up-existing-app.js'
+import { existingConsumer, setUpExistingApp } from './set-up-existing-app.js'
 
 it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   ['`queue` without `rule`', { consumer: { rule: undefined } }, '`rule` with `queue`'],
@@ -27,11 +28,7 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   ['a rule that does not target the queue', { rule: { targets: [] } }, 'as a target'],
   ['a rule on another bus', { rule: { eventBus: undefined } }, "does not name the outbox's bus"],
   ['a rule for another source', { consumer: { source: 'shop' } }, 'does not match the source `shop`'],
-  [
-    'a rule that misses an event type',
-    { consumer: { events: ['OrderPaid', 'OrderPlaced'] } },
-    'does not match the type `OrderPlaced`',
-  ],
+  ['a rule that misses an event type', { definition: shipping }, 'does not match the type `OrderCancelled`'],
   [
     'a target that changes the message',
     { target: { message: RuleTargetInput.fromEventPath('$.detail.order') } },
@@ -59,8 +56,8 @@ describe("a rule and a queue in the bus's stack, with the function in another", 
     const queue = new Queue(shared, 'Queue', { fifo, deadLetterQueue: { queue: dead, maxReceiveCount: 250 } })
     const rule = new Rule(shared, 'Rule', { eventBus, eventPattern: { source: ['orders'] } })
     const handler = handlerFunction(service)
-    const props = { eventBus, source: 'orders', events: ['OrderPaid'], handler, queue, rule, retry: true }
-    const consumer = new OutboxConsumer(service, 'Consumer', props)
+    const props = { eventBus, source: 'orders', handler, queue, rule }
+    const consumer = new OutboxConsumer(service, 'Consumer', existingConsumer, props)
     const messageGroupId = fifo ? 'all' : undefined
     rule.addTarget(new SqsQueue(queue, { messageGroupId, deadLetterQueue: undelivered(consumer, shared) }))
     return warningsOf(service).filter((text) => text.includes('ownRuleUndelivered'))

@@ -5,10 +5,9 @@ import {
   type ConsumerStackSetup,
   handlerFunction,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
-import { override, resource, variables, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { override, resource, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
 const defaultTemplate = setUpConsumerStack().template()
@@ -43,32 +42,35 @@ describe.each(QUEUES)('%s', (id) => {
 const queue = (props?: Parameters<typeof setUpConsumerStack>[0], id = 'OutboxShippingQueue') =>
   consumerResource('AWS::SQS::Queue', id, props).Properties
 
-const olderQueue = (props?: Parameters<typeof setUpOlderConsumerStack>[0]) =>
-  resource(setUpOlderConsumerStack(props).template(), 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
-
 const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`), 'Arn'] })
 
 describe('the queue', () => {
-  it('moves a message to the dead-letter queue after `maxReceiveCount` tries, five by default in the older form', () => {
-    expect(olderQueue()).toMatchObject({
-      RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 5 },
+  it('moves a message to the dead-letter queue after `maxReceiveCount` tries', () => {
+    expect(queue()).toMatchObject({
+      RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 1000 },
     })
-    expect(olderQueue({ allEventsOf: 'Order' })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 5 } })
-    expect(olderQueue({ maxReceiveCount: 7 })).toMatchObject({ RedrivePolicy: { maxReceiveCount: 7 } })
   })
 
   it("cannot be another queue's dead-letter queue, which would bypass its policy", () => {
     expect(queue()).toMatchObject({ RedriveAllowPolicy: { redrivePermission: 'denyAll' } })
   })
 
-  it('has a default visibility timeout of six handler timeouts plus the batching window, in the older form', () => {
-    const handler = (seconds: number) => (stack: Parameters<typeof handlerFunction>[0]) => ({
-      handler: handlerFunction(stack, 'Timed', { timeout: Duration.seconds(seconds) }),
-    })
-    expect(olderQueue()).toMatchObject({ VisibilityTimeout: 18 })
-    expect(olderQueue(handler(20))).toMatchObject({ VisibilityTimeout: 120 })
-    expect(olderQueue({ maxBatchingWindow: Duration.seconds(5) })).toMatchObject({ VisibilityTimeout: 23 })
-    expect(olderQueue({ visibilityTimeout: Duration.minutes(2) })).toMatchObject({ VisibilityTimeout: 120 })
+  it.each<[string, number, UntypedProps, number]>([
+    ['six handler timeouts', 20, {}, 120],
+    ['six handler timeouts plus the batching window', 20, { maxBatchingWindow: Duration.seconds(5) }, 125],
+    ['a day divided by 900 receives, if that is longer', 3, {}, 96],
+    [
+      'six short timeouts, if the retries are short too',
+      3,
+      { retry: { giveUpAfter: Duration.hours(1) } },
+      18,
+    ],
+    ['the given `visibilityTimeout`', 3, { visibilityTimeout: Duration.minutes(2) }, 120],
+  ])('hides a message for %s', (_, timeout, props, VisibilityTimeout) => {
+    const timed = { timeout: Duration.seconds(timeout) }
+    expect(queue((stack) => ({ handler: handlerFunction(stack, 'Handler', timed), ...props }))).toMatchObject(
+      { VisibilityTimeout },
+    )
   })
 
   it('uses `retention`, while the dead-letter queue keeps 14 days', () => {
@@ -159,11 +161,8 @@ describe('a FIFO queue', () => {
 })
 
 describe('reading a dead letter never moves it', () => {
-  it.each([
-    [{ maxReceiveCount: 1000 }, setUpOlderConsumerStack],
-    [{ fifo: true }, setUpConsumerStack],
-  ])('with %j, no queue of failed messages has a redrive policy', (props, setUp) => {
-    const queues = setUp(props).template().findResources('AWS::SQS::Queue')
+  it.each([{}, { fifo: true }])('with %j, no queue of failed messages has a redrive policy', (props) => {
+    const queues = setUpConsumerStack(props).template().findResources('AWS::SQS::Queue')
     const failureQueues = Object.entries(queues).filter(([id]) =>
       /(DeadLetter|Undelivered|Failure)Queue[0-9A-F]{8}$/.test(id),
     )
@@ -184,14 +183,9 @@ function deployedSettings({ stack, template: synthesise }: ConsumerStackSetup) {
   const template = synthesise()
   const queue = resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties
   const mapping = resource(template, 'AWS::Lambda::EventSourceMapping', 'OutboxShippingMapping').Properties
-  const environment = variables(template, 'Handler')
   return {
     visibility: Number(queue['VisibilityTimeout']),
-    tries: (queue['RedrivePolicy'] as { maxReceiveCount: number }).maxReceiveCount,
     scaling: mapping['ScalingConfig'],
-    deadline: Number(environment['OUTBOX_HOLD_DEADLINE_SECONDS']),
-    retry: Number(environment['OUTBOX_HOLD_RETRY_SECONDS']),
-    grace: Number(variables(template, 'OutboxSweeper')['OUTBOX_GRACE_SECONDS']),
     warnings: warningsOf(stack),
   }
 }
@@ -218,27 +212,26 @@ describe("changing the handler's timeout after addConsumer", () => {
 
   it.each<[string, Duration, number]>([
     ['visibilityTimeout', Duration.seconds(100), 100],
-    ['retention', Duration.minutes(10), 360],
+    ['retention', Duration.hours(1), 360],
   ])('warns when the given %s no longer fits', (prop, value, visibility) => {
-    const setup = setUpOlderConsumerStack({ [prop]: value })
+    const setup = setUpConsumerStack({ [prop]: value })
     override(setup.consumer.handler, 'Timeout', 60)
     expect(deployedSettings(setup)).toMatchObject({ visibility, warnings: oneWarningWith(`\`${prop}\``) })
   })
 
   it('warns when the new timeout is only known at deployment', () => {
-    const setup = setUpOlderConsumerStack()
+    const setup = setUpConsumerStack()
     const { valueAsNumber } = new CfnParameter(setup.stack, 'Seconds', { type: 'Number' })
     override(setup.consumer.handler, 'Timeout', valueAsNumber)
     expect(deployedSettings(setup)).toMatchObject({
-      visibility: 18,
+      visibility: 96,
       warnings: oneWarningWith('`visibilityTimeout`'),
     })
   })
 })
 
-/** The form makes no difference to the mapping, and the older one is quicker to synthesise. */
 function setUpWithHandler(handler: Partial<FunctionProps>, props: UntypedProps = {}): ConsumerStackSetup {
-  return setUpOlderConsumerStack((stack) => ({
+  return setUpConsumerStack((stack) => ({
     handler: handlerFunction(stack, 'Handler', handler),
     ...props,
   }))

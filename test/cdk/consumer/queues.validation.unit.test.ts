@@ -1,11 +1,7 @@
 import { Duration } from 'aws-cdk-lib'
-import { expect, it } from 'vitest'
-import {
-  setUpConsumerStack,
-  setUpOlderConsumerStack,
-  type UntypedProps,
-} from '../../support/cdk/consumer-stack.js'
-import { consumerErrors, olderConsumerErrors } from '../synth-errors.js'
+import { describe, expect, it } from 'vitest'
+import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { consumerErrors } from '../synth-errors.js'
 
 it.each<[string, UntypedProps, string]>([
   [
@@ -69,34 +65,26 @@ it.each<[string, UntypedProps]>([
   expect(setUpConsumerStack(props).template).not.toThrow()
 })
 
-it.each<[string, UntypedProps, string]>([
-  [
-    'a `maxReceiveCount` of zero',
-    { maxReceiveCount: 0 },
-    'Expected `maxReceiveCount` to be a whole number from 1 to 1000, got `0` (number)',
-  ],
-  [
-    'a `retention` too short for the default tries',
-    { retention: Duration.minutes(1) },
-    'Expected `retention` to be more than 90 seconds (5 tries of 18 s each must fit, or SQS deletes unhandled messages), got `60` seconds',
-  ],
-  [
-    'more tries than fit into the longest `retention`',
-    { maxReceiveCount: 1000, visibilityTimeout: Duration.hours(1) },
-    'Expected `retention` to be more than 3600000 seconds (1000 tries of 3600 s each must fit, or SQS deletes unhandled messages), got `1209600` seconds',
-  ],
-  [
-    'a `visibilityTimeout` above 12 hours',
-    { visibilityTimeout: Duration.hours(13) },
-    "Expected `visibilityTimeout` to be 18 to 43200 seconds (at least six times the handler's timeout plus `maxBatchingWindow`), got `46800` seconds",
-  ],
-])('rejects %s in the older form', (_, props, error) => {
-  expect(olderConsumerErrors(props)).toEqual([error])
-})
+describe('with the fewest tries that `retry` allows', () => {
+  // Two waits that jitter has halved, the first try and twenty spare ones make 23 tries.
+  const second = Duration.seconds(1)
+  const retry = { giveUpAfter: second, backoffBase: second, backoffCap: second }
 
-it.each<[string, UntypedProps]>([
-  ['the shortest `retention`', { retention: Duration.seconds(91) }],
-  ['the highest `maxReceiveCount`', { maxReceiveCount: 1000 }],
-])('accepts %s in the older form', (_, props) => {
-  expect(setUpOlderConsumerStack(props).template).not.toThrow()
+  it('accepts the shortest `retention`', () => {
+    expect(setUpConsumerStack({ retry, retention: Duration.seconds(23 * 18 + 1) }).template).not.toThrow()
+  })
+
+  it('rejects a `retention` that is too short for them', () => {
+    expect(consumerErrors({ retry, retention: Duration.seconds(23 * 18) })).toEqual([
+      expect.stringContaining(
+        'Expected `retention` to be more than 414 seconds (the waits, and 23 tries of 18 s each if the handler crashes), got `414` seconds.',
+      ),
+    ])
+  })
+
+  it('rejects a `visibilityTimeout` above 12 hours', () => {
+    expect(consumerErrors({ retry, visibilityTimeout: Duration.hours(13) })).toEqual([
+      "Expected `visibilityTimeout` to be 18 to 43200 seconds (at least six times the handler's timeout plus `maxBatchingWindow`), got `46800` seconds",
+    ])
+  })
 })

@@ -8,7 +8,6 @@ import {
   handlerFunction,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
   TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
@@ -17,9 +16,8 @@ import { messageOf, override, resource, variables, warningsOf } from '../../supp
 import { simulator } from '../simulated-iam.js'
 
 const DAY = 24 * 60 * 60
-const HELD = { allEventsOf: 'Order', inbox: true, hold: {} }
 
-describe('a consumer with retry', () => {
+describe('a consumer', () => {
   const template = setUpConsumerStack().template()
 
   it("gives its handler the schedule and the queue's limits", () => {
@@ -35,6 +33,19 @@ describe('a consumer with retry', () => {
     })
     expect(resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties).toMatchObject({
       RedrivePolicy: { maxReceiveCount: 1000 },
+    })
+  })
+
+  it('gives its handler the times of `retry`', () => {
+    const retry = {
+      giveUpAfter: Duration.hours(6),
+      backoffBase: Duration.seconds(20),
+      backoffCap: Duration.minutes(10),
+    }
+    expect(variables(setUpConsumerStack({ retry }).template(), 'Handler')).toMatchObject({
+      OUTBOX_RETRY_GIVE_UP_SECONDS: '21600',
+      OUTBOX_RETRY_BASE_SECONDS: '20',
+      OUTBOX_RETRY_CAP_SECONDS: '600',
     })
   })
 
@@ -67,13 +78,10 @@ describe('a function that never runs', () => {
     ['an order that waits', ledger, {}, [96, 1000]],
     ['six days', shipping, { retry: { giveUpAfter: Duration.days(6) } }, [576, 1000]],
     ['its own visibility timeout', shipping, { visibilityTimeout: Duration.seconds(20) }, [20, 1000]],
-  ])(
-    "gets these seconds and receives from a definition's queue, with %s",
-    (_, definition, props, expected) => {
-      const { stack } = setUpDefinedConsumer(definition, props)
-      expect(queueOf(Template.fromStack(stack), 'ConsumerQueue')).toEqual(expected)
-    },
-  )
+  ])('gets these seconds and receives from its queue, with %s', (_, definition, props, expected) => {
+    const { stack } = setUpDefinedConsumer(definition, props)
+    expect(queueOf(Template.fromStack(stack), 'ConsumerQueue')).toEqual(expected)
+  })
 
   it('gets only enough extra receives for `giveUpAfter`', () => {
     const overridden = setUpConsumerStack()
@@ -90,21 +98,6 @@ describe('a function that never runs', () => {
     // days (172,800 s), which 475 receives would reach exactly.
     expect(queueOf(limited.template(), 'OutboxShippingQueue')).toEqual([180, 474])
   })
-
-  it.each([
-    [900, 775],
-    [1800, 370],
-  ])('keeps the receives of 0.3.0, unless a message would expire first (%i s each)', (each, receives) => {
-    const { consumer, template } = setUpOlderConsumerStack({ ...HELD, retry: true })
-    override(consumer.queue, 'VisibilityTimeout', each)
-    expect(queueOf(template(), 'OutboxShippingQueue')).toEqual([each, receives])
-  })
-})
-
-it('retry: false changes nothing', () => {
-  expect(setUpOlderConsumerStack({ retry: false }).template().toJSON()).toEqual(
-    setUpOlderConsumerStack().template().toJSON(),
-  )
 })
 
 it.each([
@@ -116,7 +109,7 @@ it.each([
 ])(
   '`maxReceiveCount` covers %i s of waits from %i to %i s, even if jitter halves them',
   (giveUp, base, cap) => {
-    const { maxReceiveCount } = consumerSettings('Mail', {
+    const { maxReceiveCount } = consumerSettings(shipping, {
       retry: {
         giveUpAfter: Duration.seconds(giveUp),
         backoffBase: Duration.seconds(base),
@@ -129,16 +122,12 @@ it.each([
   },
 )
 
-it.each([3, 30, 300, 900])(
-  'the defaults of `retry: true` fit a handler with a timeout of %i s',
-  (timeout) => {
-    const { stack } = setUpOlderConsumerStack((stack) => ({
-      retry: true,
-      handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
-    }))
-    expect(warningsOf(stack)).toEqual([])
-  },
-)
+it.each([3, 30, 300, 900])('the defaults of `retry` fit a handler with a timeout of %i s', (timeout) => {
+  const { stack } = setUpConsumerStack((stack) => ({
+    handler: handlerFunction(stack, 'Handler', { timeout: Duration.seconds(timeout) }),
+  }))
+  expect(warningsOf(stack)).toEqual([])
+})
 
 describe('`retry` with `hold`', () => {
   it.each([3, 30, 300])('the default deadline outlasts the retries, with a timeout of %i s', (timeout) => {
@@ -153,31 +142,18 @@ describe('`retry` with `hold`', () => {
   })
 
   it('the first waits stay short, and the receive count lasts until the deadline', () => {
-    const { hold, maxReceiveCount } = consumerSettings('Shipping', { hold: {}, retry: true })
+    const { hold, maxReceiveCount } = consumerSettings(ledger, {})
     expect(hold?.retryAfter.toSeconds()).toBe(10)
     // 151 checks, and the tries of a consumer without `hold`.
     expect(maxReceiveCount).toBe(151 + 219)
   })
 
   it('the longest timeout that fits still leaves the receives that an event has used under a short one', () => {
-    const { template } = setUpOlderConsumerStack((stack) => ({
-      ...HELD,
-      retry: true,
+    const { template } = setUpConsumerStack((stack) => ({
+      ...ORDERED,
       handler: handlerFunction(stack, 'Handler', { timeout: Duration.minutes(13) }),
     }))
     expect(Number(variables(template(), 'Handler')['OUTBOX_CONSUMER_MAX_RECEIVE_COUNT'])).toBeGreaterThan(151)
-  })
-
-  it('accepts a retention that fits because only a few checks take longer than a crash', () => {
-    const { template } = setUpOlderConsumerStack({
-      ...HELD,
-      visibilityTimeout: Duration.seconds(144),
-      retention: Duration.hours(29),
-      hold: { deadline: Duration.minutes(32), retryAfter: Duration.seconds(77) },
-      retry: { giveUpAfter: Duration.hours(5), backoffCap: Duration.seconds(64) },
-    })
-    // As with 0.3.0.
-    expect(variables(template(), 'Handler')['OUTBOX_CONSUMER_MAX_RECEIVE_COUNT']).toBe('611')
   })
 
   it('synth warns about a deadline that ends before the retries do', () => {
@@ -185,6 +161,10 @@ describe('`retry` with `hold`', () => {
     expect(warningsOf(stack)).toEqual([expect.stringContaining('can be retried for 87300 seconds')])
   })
 })
+
+// These are the defaults. Left out, they would change until the tries fit.
+const giveUpAfter = Duration.days(1)
+const backoffCap = Duration.minutes(15)
 
 it.each<[string, ConsumerStackProps, string]>([
   ['a number as a duration', { retry: { giveUpAfter: 60 } }, 'Expected `retry.giveUpAfter` to be a Duration'],
@@ -213,40 +193,37 @@ it.each<[string, ConsumerStackProps, string]>([
     { ...TRANSACTIONAL, inbox: { ttl: Duration.days(1) } },
     'Expected `inbox.ttl` to be at least',
   ],
-])('synth refuses %s, with one error', (_, props, expected) => {
-  const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
-  expect(errors).toEqual([expect.stringContaining(expected)])
-})
-
-it.each<[string, UntypedProps, string]>([
-  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be `true` or an object'],
-  ['`maxReceiveCount`', { retry: true, maxReceiveCount: 9 }, 'Expected no `maxReceiveCount` with `retry`'],
+  ['a duration as the prop', { retry: Duration.days(1) }, 'Expected `retry` to be an object such as'],
   [
     'a `giveUpAfter` above half the retention',
-    { retry: true, retention: Duration.days(1) },
+    { retry: { giveUpAfter }, retention: Duration.days(1) },
     'Expected `retry.giveUpAfter` to be 1 to 43200 seconds',
   ],
   [
     'crashes that would outlast the queue',
-    { retry: true, visibilityTimeout: Duration.hours(2) },
+    { retry: { giveUpAfter, backoffCap }, visibilityTimeout: Duration.hours(2) },
     '219 tries of 7200 s each if the handler crashes',
   ],
   [
     'a base above the cap',
-    { retry: { backoffBase: Duration.hours(1) } },
+    { retry: { backoffBase: Duration.hours(1), backoffCap } },
     'Expected `retry.backoffBase` to be 1 to 900 seconds',
   ],
   [
     'more tries than SQS counts',
-    { retry: { backoffCap: Duration.minutes(1) } },
+    { retry: { giveUpAfter, backoffCap: Duration.minutes(1) } },
     "Expected `retry` to need at most 1000 tries, which is SQS's limit",
   ],
   [
     'too many tries together with hold',
-    { ...HELD, retry: { backoffCap: Duration.seconds(200) }, hold: { retryAfter: Duration.seconds(1) } },
+    {
+      ...ORDERED,
+      retry: { giveUpAfter, backoffCap: Duration.seconds(200) },
+      hold: { retryAfter: Duration.seconds(1) },
+    },
     'Set a longer `retry.backoffCap` or `hold.retryAfter`',
   ],
-])('synth refuses %s in the older form, with one error', (_, props, expected) => {
-  const [, ...errors] = messageOf(() => setUpOlderConsumerStack(props)).split('\n- ')
+])('synth refuses %s, with one error', (_, props, expected) => {
+  const [, ...errors] = messageOf(() => setUpConsumerStack(props)).split('\n- ')
   expect(errors).toEqual([expect.stringContaining(expected)])
 })

@@ -3,13 +3,19 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
+import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
+import { type ConsumerDefinition, defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
 import { handlerFunction, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import { orderPaid } from '../../support/events.js'
+
+export const existingConsumer = defineConsumer('Consumer', { events: [orderPaid], effects: 'transaction' })
 
 type Changes = Partial<
   Record<'queue' | 'dead' | 'mapping' | 'rule' | 'target' | 'consumer', UntypedProps>
 > & {
+  readonly definition?: ConsumerDefinition
   readonly withoutMapping?: true
   readonly withoutConsumer?: true
 }
@@ -44,18 +50,11 @@ export function setUpExistingApp(changed: Changes | ((stack: Stack) => Changes) 
   const connect = (fn = handler) =>
     fn.addEventSource(new SqsEventSource(queue, { reportBatchItemFailures: true, ...changes.mapping }))
   if (!changes.withoutMapping) connect()
-  const props = {
-    eventBus,
-    source: 'orders',
-    events: ['OrderPaid'],
-    handler,
-    queue,
-    rule,
-    retry: true,
-    inbox: true,
-  }
+  const monitoring = { topic: new Topic(stack, 'Pager') }
+  const props = { eventBus, source: 'orders', handler, queue, rule, monitoring }
+  const { definition = existingConsumer } = changes
   const consumer = changes.withoutConsumer
     ? undefined
-    : new OutboxConsumer(stack, 'Consumer', { ...props, ...changes.consumer } as never)
+    : new OutboxConsumer(stack, 'Consumer', definition, { ...props, ...changes.consumer } as never)
   return { stack, dead, consumer, connect, template: () => Template.fromStack(stack) }
 }

@@ -1,10 +1,17 @@
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { EventBus, Match } from 'aws-cdk-lib/aws-events'
+import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { handlerFunction, setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
+import {
+  type ConsumerStackProps,
+  handlerFunction,
+  setUpConsumerStack,
+  type UntypedProps,
+} from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { orderCancelled, orderPaid } from '../../support/events.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 
@@ -13,18 +20,23 @@ const newStack = (): Stack => new Stack(new App(), 'Shipping')
 const eventBusArn = `arn:aws:events:eu-west-1:111122223333:event-busv2/shop/${'a'.repeat(25)}`
 
 /** Creates a consumer that is not in the same app as its outbox. */
-function consumer(props: UntypedProps = {}, stack = newStack(), id = 'Consumer'): OutboxConsumer {
-  const handler = handlerFunction(stack, `${id}Handler`)
-  return new OutboxConsumer(stack, id, {
+function consumer(
+  { definition, ...props }: ConsumerStackProps = {},
+  stack = newStack(),
+  id = 'Consumer',
+): OutboxConsumer {
+  const events = definition?.events ?? [orderPaid]
+  return new OutboxConsumer(stack, id, defineConsumer(id, { events, effects: 'repeatable' }), {
     customEventBus: { eventBusArn },
     source: 'orders',
-    events: ['OrderPaid'],
-    handler,
+    handler: handlerFunction(stack, `${id}Handler`),
     ...props,
   })
 }
 
-function subscriber(props: UntypedProps) {
+const allOrders = defineConsumer('Consumer', { allEventsOf: 'Order', effects: 'repeatable' })
+
+function subscriber(props: ConsumerStackProps) {
   const [first] = Object.entries(Template.fromStack(Stack.of(consumer(props))).findResources(SUBSCRIBER))
   return { id: first?.[0], dependsOn: first?.[1]['DependsOn'], ...first?.[1]['Properties'] }
 }
@@ -47,7 +59,9 @@ it('filters by system metadata, retries for a day, and waits for its permissions
 
 it('gets a new name and logical ID if, and only if, a change replaces it', () => {
   const { id, Name } = subscriber({})
-  expect(subscriber({ events: ['Other'], consumerName: 'other', startFrom: 'latest' })).toMatchObject({
+  expect(
+    subscriber({ definition: { events: [orderCancelled] }, consumerName: 'other', startFrom: 'latest' }),
+  ).toMatchObject({
     id,
     Name,
   })
@@ -79,12 +93,13 @@ it('listens to both buses if it is given both', () => {
 it("refers to a bus in another stack, and keeps its alarms in the consumer's stack", () => {
   const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: { dashboard: true } })
   const scope = new Stack(stack.node.root, 'Shipping')
-  outbox.addConsumer('Consumer', { scope, allEventsOf: 'Order', handler: handlerFunction(scope) })
+  outbox.addConsumer(allOrders, { scope, handler: handlerFunction(scope) })
   const template = Template.fromStack(scope)
   expect(JSON.stringify(resource(template, SUBSCRIBER, '').Properties['EventBusArn'])).toContain(
     'CustomEventBus',
   )
-  template.resourceCountIs('AWS::CloudWatch::Alarm', 6)
+  // Four for the queues, three for the retries and two for the subscriber.
+  template.resourceCountIs('AWS::CloudWatch::Alarm', 9)
   expect(scope.dependencies).toEqual([stack])
 })
 
@@ -123,7 +138,7 @@ it.each([
   [{ relay: { parallelizationFactor: 2 } }, true],
 ] as const)('with %j, warns a FIFO consumer about its order: %s', (props, warns) => {
   const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: false, ...props })
-  outbox.addConsumer('Ordered', { allEventsOf: 'Order', handler: handlerFunction(stack), fifo: true })
+  outbox.addConsumer(allOrders, { handler: handlerFunction(stack), fifo: true })
   expect(warningsOf(stack).join().includes('fifoWithoutStrictOrder')).toBe(warns)
 })
 
@@ -137,11 +152,16 @@ it.each([
   ['earliest', ['holdFromEarliest', 'inboxShorterThanBus']],
   ['latest', null],
 ] as const)(
-  'with `startFrom: %s`, `hold` and a short inbox TTL, gives the warnings %j',
+  'with `startFrom: %s`, `order: fromHere` and a short inbox TTL, gives the warnings %j',
   (startFrom, expected) => {
     const { stack, outbox } = setUpOutboxStack(() => ({ customEventBus: { retention: Duration.days(90) } }))
     const handler = handlerFunction(stack, 'Handler')
-    outbox.addConsumer('Ledger', { handler, allEventsOf: 'Order', inbox: true, hold: {}, startFrom })
+    const ledger = defineConsumer('Ledger', {
+      allEventsOf: 'Order',
+      effects: 'transaction',
+      order: 'fromHere',
+    })
+    outbox.addConsumer(ledger, { handler, startFrom })
     expect(JSON.stringify(warningsOf(stack)).match(/holdFromEarliest|inboxShorterThanBus/g)).toEqual(expected)
   },
 )
