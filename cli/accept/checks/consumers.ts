@@ -28,7 +28,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
   {
     id: 'consumer-order',
     kind: 'requirement',
-    assumption: "A consumer with `hold` handles an aggregate's events once and in order.",
+    assumption: "An ordered consumer handles an aggregate's events once and in order.",
     dependents: ['lib/consumer/settle/retries.ts', 'docs/guarantees.md'],
     expected: '20 handled in order',
     run: async (context) => {
@@ -94,7 +94,7 @@ export const CONSUMER_CHECKS: readonly Check[] = [
     id: 'consumer-hold',
     kind: 'requirement',
     assumption:
-      'When an event overtakes one that is being retried, a consumer with `hold` waits for the earlier one.',
+      'When an event overtakes one that is being retried, an ordered consumer waits for the earlier one.',
     dependents: ['lib/consumer/settle/hold.ts', 'lib/cdk/consumer/hold.ts'],
     expected: 'versions handled: 1, 2',
     run: overtaking,

@@ -51,7 +51,7 @@ async function latenciesOf(context: CheckContext, events: readonly CommittedEven
   return latencies.sort((a, b) => a - b)
 }
 
-/** How many events each transaction of `history` publishes. Equal sizes are the hardest case for `hold`. */
+/** How many events each transaction of `history` publishes. Equal sizes are the hardest case for an ordered consumer. */
 export const TRANSACTION_SIZES: readonly number[] = [5, 5, 5, 5]
 
 /**

@@ -17,7 +17,7 @@ export interface DropOutcome {
 }
 
 export interface Dropped {
-  /** The consumers with `hold`, which may now wait for a dropped event. */
+  /** The ordered consumers, which may now wait for a dropped event. */
   readonly waiting?: readonly string[]
   readonly outcomes: readonly DropOutcome[]
   /** Why some notices may be left. */

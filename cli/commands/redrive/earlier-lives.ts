@@ -14,7 +14,7 @@ const MAX_ROWS = 1_000
 const CONCURRENT_AGGREGATES = 10
 
 /**
- * Finds the letters from before their aggregate's versions started again. A consumer with `hold` goes only by the
+ * Finds the letters from before their aggregate's versions started again. An ordered consumer goes only by the
  * version, so it would run such a letter in the place of the new event. It never throws.
  *
  * @param all every dead letter that was seen, because those can show a restart too

@@ -27,7 +27,7 @@ export class KeptLetters {
     return new Set(this.#eventIds.values())
   }
 
-  /** @param bucket undefined if the consumer has none */
+  /** @param bucket undefined if the function is not one of our consumers */
   follow(bucket: string | undefined): void {
     if (bucket === this.#bucket) return
     this.#bucket = bucket

@@ -156,7 +156,7 @@ function findRoutesTo(resources: readonly TimelineChange[], queueArn: string | u
   )
 }
 
-/** The function of an early release does not name its queue. */
+/** In a stack's history, a function may not name its queue. */
 function isConsumerFunction(change: TimelineChange, { name, queueArn, stack }: DeployedConsumer): boolean {
   return getQueueArn(change) === undefined
     ? getConsumerName(change) === name && change.stack === stack
@@ -282,7 +282,7 @@ function buildPeriods(
 
 type Variables = NonNullable<TimelineChange['variables']>
 
-/** The handled types are in the function's variables, or in the keeper's if they don't fit. */
+/** The handled types are in the function's variables. A stack's history can also have them in the keeper's. */
 function findDeclaringVariables(
   all: readonly TimelineChange[],
   fn: TimelineChange | undefined,
