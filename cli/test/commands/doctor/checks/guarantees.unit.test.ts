@@ -37,9 +37,14 @@ const composite = (AlarmName: string, AlarmRule: string, more: MetricAlarm = NOT
 })
 const BOTH = `(ALARM("${arn('cloudwatch', 'alarm:Shop-Mail-consumer-dead-letters')}") OR ALARM(Shop-Mail-consumer-stalled))`
 
-const RETRY = { [ENVIRONMENT.retryGiveUpSeconds]: '86400', [ENVIRONMENT.consumerDeadLetterBucket]: 'kept' }
+/** What every consumer's function has. */
+const VARIABLES = {
+  [ENVIRONMENT.consumerName]: 'Mail',
+  [ENVIRONMENT.consumerDefinition]: 'Mail',
+  [ENVIRONMENT.retryGiveUpSeconds]: '86400',
+  [ENVIRONMENT.consumerDeadLetterBucket]: 'kept',
+}
 const inbox = (effects: string) => ({
-  ...RETRY,
   [ENVIRONMENT.inboxEffects]: effects,
   [ENVIRONMENT.inboxTableName]: 'inbox',
   [ENVIRONMENT.inboxTtlSeconds]: '60',
@@ -91,14 +96,14 @@ async function run(check: string, given: Given) {
     .on(GetQueueUrlCommand)
     .callsFake(({ QueueName }) => ({ QueueUrl: `111111111111/${QueueName}` }))
     .on(GetQueueAttributesCommand)
-    .resolves({ Attributes: { RedrivePolicy, VisibilityTimeout: '180', MessageRetentionPeriod: '345600' } })
+    .resolves({ Attributes: { RedrivePolicy, VisibilityTimeout: '180' } })
   mockClient(clients.lambda)
     .on(ListEventSourceMappingsCommand)
     .resolves({ EventSourceMappings: [{ FunctionArn: 'mailer' }] })
     .on(GetFunctionConfigurationCommand)
     .callsFake(async () => ({
       Runtime: runtime ?? undefined,
-      Environment: { Variables: { [ENVIRONMENT.consumerName]: 'Mail', ...variables } },
+      Environment: { Variables: { ...VARIABLES, ...variables } },
     }))
   mockClient(clients.cloudWatch)
     .on(DescribeAlarmsCommand)
@@ -142,20 +147,18 @@ describe('guarantee', () => {
   // biome-ignore format: one case per line is easier to scan
   it.each<[string, Given, RegExp]>([
     ['outside effects', { variables: inbox('outside') }, /^ok Mail: an effect repeats only after a crash, an error or a timeout; /],
-    ['a repeatable consumer', { variables: RETRY }, /^ok Mail: effects can repeat \(no inbox\); retried for 1 day;[^→]+$/],
-    ['no `retry`', { variables: {} }, /^warning .* at most 5 times, 3 minutes apart; dead letters expire within 4 days;.* → declare it with `defineConsumer`[^;]+$/],
+    ['a repeatable consumer', { variables: {} }, /^ok Mail: effects can repeat \(no inbox\); retried for 1 day;[^→]+$/],
     ['Python', { runtime: 'python3.13' }, /^warning Mail: effects can repeat \(python3.13 gets no inbox .*; tried at most 5 times.* → .*Node.js/],
     ['a container image', { runtime: null }, /^unknown .* only if its runtime runs `createConsumer`/],
     ['no alarms', { alarms: [alarm('Shop', 'dead-letters', NOTIFYING)] }, /^warning .*it has no alarms → set `monitoring: \{ topic \}`/],
     ['alarms without an action', { alarms: ofMail(SILENT) }, /^warning .*alarms notify nobody → set `monitoring/],
     ['one alarm without an action', { alarms: ofMail(NOTIFYING, SILENT) }, /^warning .*1 of 2 alarms → add an action to Shop-Mail-consumer-stalled,/],
-    ['a stack without `consumer-stalled`', { alarms: ofMail(NOTIFYING).slice(0, 1) }, /^warning .*go to OnCall \(subscribers not checked\); no alarm fires if it stops → deploy/],
     ['disabled actions', { alarms: ofMail({ ...NOTIFYING, ActionsEnabled: false }) }, /^warning .*notify nobody → aws cloudwatch enable-alarm-actions/],
     ["the user's own alarm", { alarms: [{ ...NOTIFYING, Dimensions: ON_DEAD }, { ...SILENT, Dimensions: ON_DEAD }] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
     ['nested composite alarms', { alarms: ofMail(SILENT), composites: [composite('top', 'ALARM(any)'), composite('any', `${BOTH} OR ALARM(top)`, SILENT)] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
     ['a composite alarm without an action', { alarms: ofMail(SILENT), composites: [composite('any', BOTH, SILENT)] }, /^warning .*notify nobody/],
     ['a composite alarm with a condition', { alarms: ofMail(SILENT), composites: [composite('any', `${BOTH} AND NOT ALARM(deploying)`)] }, /^unknown .*composite/],
-    ['a role of an earlier release', { alarms: DENIED }, /^unknown Mail: writes through `tx` happen once; .*; alarms cannot be read$/],
+    ['a role that may not read alarms', { alarms: DENIED }, /^unknown Mail: writes through `tx` happen once; .*; alarms cannot be read$/],
   ])('describes %s', async (_, given, line) => {
     expect((await run('guarantee', given)).text).toMatch(line)
   })
@@ -194,7 +197,6 @@ describe("connections, if the construct's rule is disabled", () => {
     ['that rule has lost the queue', own('ENABLED', arn('sqs', 'other')), /^problem No enabled rule/],
     ['the role may not read that rule', own('ENABLED', DENIED), /^unknown No enabled rule/],
     ['the app declares that', { variables: { [ENVIRONMENT.consumerExpectsNoRule]: 'true' } }, /^warning /],
-    ['an earlier release deployed it', { alarms: ofMail(NOTIFYING).slice(0, 1) }, /^warning .* does not say/],
   ])('and %s', async (_, given, line) => {
     expect((await run('connections', { ...given, state: 'DISABLED' })).text).toMatch(line)
   })
