@@ -49,7 +49,7 @@ export async function searchOtherFolders(
   const copies: OtherCopy[] = []
   const findings = aggregates.map((aggregate) => ({ ...emptyFinding(aggregate, PLACE), gaps: [] as Gap[] }))
   const folders = await listFolders(client, bucket).catch((error: unknown) => {
-    for (const { gaps } of findings) gaps.push(explainFailure(context, error, PLACE))
+    for (const { gaps } of findings) gaps.push(notReached(whyFailed(error, context)))
     return []
   })
   for (const folder of folders.filter((one) => one !== archivePrefix(outbox.name))) {
@@ -73,16 +73,12 @@ export async function searchOtherFolders(
       })
       for (const { aggregate, gaps } of findings) gaps.push(...judgeFolder(context, aggregate, folder, pass))
     } catch (error) {
-      for (const { gaps } of findings) gaps.push(explainFailure(context, error, place, FOLDER_DENIED))
+      const gap = isDenied(error) ? notChecked(place, FOLDER_DENIED) : notReached(whyFailed(error, context))
+      for (const { gaps } of findings) gaps.push(gap)
     }
   }
   client.destroy()
   return findings.map((finding) => ({ ...finding, isOnlyChecked: true, copies, otherNames: similar.found }))
-}
-
-function explainFailure(context: Context, error: unknown, place: string, ifDenied?: string): Gap {
-  const why = whyFailed(error, context)
-  return isDenied(error) ? notChecked(place, ifDenied ?? why) : notReached(why)
 }
 
 async function listFolders(client: S3Client, Bucket: string): Promise<string[]> {

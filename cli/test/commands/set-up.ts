@@ -1,9 +1,24 @@
 import type { Duration, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
+import { type ConsumerDefinition, defineConsumer, defineEvent } from 'serverless-outbox'
 import type { LocalCloud } from 'serverless-outbox/local'
 import { onTestFinished, vi } from 'vitest'
+import { z } from 'zod'
+import { thingHappened } from '../../../test/support/events.js'
 
 const NO_OP = 'exports.handler = async () => ({ batchItemFailures: [] })'
+
+/** For a consumer that gets none of the events that a test writes. */
+export const otherEvent = defineEvent('Other', {
+  version: 1,
+  aggregateType: 'Thing',
+  schema: z.object({ text: z.string() }),
+})
+
+/** A consumer without an inbox. */
+export function defineRepeatable(name: string, event: ConsumerDefinition['events'][number] = thingHappened) {
+  return defineConsumer(name, { events: [event], effects: 'repeatable' })
+}
 
 /** Adds a function, either as a consumer's handler or as a role to grant to. Without a `folder` of code, it does nothing. */
 export function addFunction(stack: Stack, id: string, folder?: string, timeout?: Duration): LambdaFunction {

@@ -6,10 +6,10 @@ import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Stack } from 'aws-cdk-lib'
 import { Rule, RuleTargetInput } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
-import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
+import { Effect, PolicyStatement, type PolicyStatementProps } from 'aws-cdk-lib/aws-iam'
 import type { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { defineEvent, Outbox } from 'serverless-outbox'
+import { defineConsumer, defineEvent, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -21,28 +21,42 @@ import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, otherEvent, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
 
+const define = (type: string, aggregateType: string) =>
+  defineEvent(type, { aggregateType, version: 1, schema: z.object({}) })
+
+// Neither has a handler for the events that the tests publish.
+const ledgerDefinition = defineConsumer('Ledger', {
+  events: [define('Opened', 'Account')],
+  effects: 'transaction',
+  order: 'fromFirst',
+})
+const pointsDefinition = defineConsumer('Points', {
+  events: [define('Opened', 'Card')],
+  allEventsOf: 'Card',
+  effects: 'transaction',
+})
+
 const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
   const { eventBus } = outbox
-  const ledger = outbox.addConsumer('Ledger', {
-    allEventsOf: 'Account',
+  const ledger = outbox.addConsumer(ledgerDefinition, {
     handler: addFunction(shop, 'LedgerHandler'),
     inbox: { table: outbox.table },
-    hold: {},
   })
-  const points = outbox.addConsumer('Points', {
-    allEventsOf: 'Card',
+  const points = outbox.addConsumer(pointsDefinition, {
     handler: addFunction(shop, 'PointsHandler'),
     inbox: { table: outbox.table },
   })
   // Their events stay in their queues.
   for (const { mapping } of [ledger, points])
     (mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
-  const mail = outbox.addConsumer('Mail', { events: ['Other'], handler: addFunction(shop, 'MailHandler') })
+  const mail = outbox.addConsumer(defineRepeatable('Mail', otherEvent), {
+    handler: addFunction(shop, 'MailHandler'),
+  })
   new Rule(shop, 'Billing', {
     eventBus,
     ruleName: 'billing',
@@ -56,20 +70,21 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
     targets: [new SqsQueue(mail.queue, { message: RuleTargetInput.fromEventPath('$.detail') })],
   })
   new TransactionalOutbox(new Stack(shop.node.root, 'Bank'), 'Outbox', { source: 'bank', eventBus })
-  const [eraser, earlier] = [addFunction(shop, 'Eraser'), addFunction(shop, 'EarlierEraser')]
-  for (const role of [eraser, earlier])
+  /** A role with `grantErase` and `grantOperate`, apart from what `denial` forbids. */
+  const addEraser = (id: string, denial?: PolicyStatementProps) => {
+    const role = addFunction(shop, id)
     for (const owner of [outbox, ledger, points, mail]) owner.grantErase(role)
-  for (const owner of [outbox, ledger, points]) owner.grantOperate(eraser)
-  // What `grantErase` of 0.3.0 did not allow.
-  const effect = Effect.DENY
-  earlier.addToRolePolicy(new PolicyStatement({ effect, actions: ['s3:ListBucket'], resources: ['*'] }))
-  earlier.addToRolePolicy(
-    new PolicyStatement({
-      effect,
-      actions: ['events:ListTargetsByRule'],
-      notResources: [ledger.rule.ruleArn, points.rule.ruleArn, mail.rule.ruleArn],
-    }),
-  )
+    for (const owner of [outbox, ledger, points]) owner.grantOperate(role)
+    if (denial) role.addToRolePolicy(new PolicyStatement({ effect: Effect.DENY, ...denial }))
+  }
+  addEraser('Eraser')
+  addEraser('WithoutListing', { actions: ['s3:ListBucket'], resources: ['*'] })
+  addEraser('WithoutRules', {
+    actions: ['events:ListTargetsByRule'],
+    notResources: [ledger.rule.ruleArn, points.rule.ruleArn, mail.rule.ruleArn],
+  })
+  const withoutOperate = addFunction(shop, 'WithoutOperate')
+  for (const owner of [outbox, ledger, points, mail]) owner.grantErase(withoutOperate)
 })
 const { cloud, queues, documents, tableName } = setup
 const id = (path: string): string => cloud.physicalId(`Shop/Outbox/${path}`)
@@ -78,7 +93,7 @@ afterAll(() => s3.destroy())
 const writer = new Outbox({ tableName, source: 'shop', client: documents })
 
 const eventOf = (aggregateType: string, aggregateId: string) =>
-  defineEvent('Changed', { aggregateType, version: 1, schema: z.object({}) }).create({
+  define('Changed', aggregateType).create({
     aggregateId,
     aggregateVersion: 2,
     data: {},
@@ -214,17 +229,25 @@ describe('an event that a consumer has not handled', () => {
     })
   })
 
-  it("is not checked without an inbox, or with an earlier release's role", async () => {
-    await publish(eventOf('Account', 'unchecked'))
-    const { code, notChecked } = await erase('Account/unchecked', '', 'EarlierEraser')
-    expect(notChecked).toEqual(
-      expect.arrayContaining([
-        { place: 'queue of Ledger', why: expect.stringContaining('consumer.grantOperate(role)') },
+  it('is not checked without an inbox', async () => {
+    expect(await erase('Seat/unchecked')).toMatchObject({
+      code: 0,
+      notChecked: expect.arrayContaining([
         { place: 'queue of Mail', why: expect.stringContaining('no inbox') },
-        { place: 'other folders of the archive bucket', why: expect.stringContaining('s3:ListBucket') },
       ]),
-    )
-    expect(code).toBe(0)
+    })
+  })
+
+  it('fails the erasure if the role may not read the inbox, and names the grant', async () => {
+    const event = eventOf('Account', 'denied')
+    await publish(event)
+    await put(inboxKey('Ledger', event.eventId, keys))
+    expect(await erase('Account/denied', '', 'WithoutOperate')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/queue of Ledger.*`consumer\.grantOperate\(role\)`.*Nothing was done/s),
+    })
+    expect(await hasRow(event)).toBe(true)
+    expect((await erase('Account/denied')).code).toBe(0)
   })
 })
 
@@ -245,7 +268,7 @@ describe('other rules', () => {
 
   it("keeps a letter that may be another source's, and lets that source's outbox find the consumer", async () => {
     await addLetter(eventBridgeEvent(eventOf('Client', '1')).detail)
-    // The earlier role learns of the rule from the queue's policy. The local cloud does not show a template's policy.
+    // The role `WithoutRules` learns of the rule from the queue's policy. The local cloud does not show a template's policy.
     const rule = `arn:aws:events:${cloud.region}:${cloud.accountId}:rule/${id('EventBus')}/from-bank`
     const statement = {
       Effect: 'Allow',
@@ -258,7 +281,7 @@ describe('other rules', () => {
     await queues.send(new SetQueueAttributesCommand({ QueueUrl: id('Mail/Queue'), Attributes }))
     for (const [flags, role] of [
       ['', 'Eraser'],
-      ['', 'EarlierEraser'],
+      ['', 'WithoutRules'],
       ['--stack Bank', 'admin'],
     ])
       expect(await erase('Client/1', `--undelivered ${flags}`, role)).toMatchObject({
@@ -284,6 +307,18 @@ it("reports this source's events under another outbox name, and leaves them", as
   expect(await erase('Client/2')).toMatchObject({
     code: 0,
     notChecked: expect.arrayContaining([expect.objectContaining({ place: 'archive folder Former/' })]),
+  })
+})
+
+it("fails if the role may not list the archive bucket's folders", async () => {
+  expect(await erase('Seat/none', '--dry-run', 'WithoutListing')).toMatchObject({
+    code: 1,
+    places: expect.arrayContaining([
+      expect.objectContaining({
+        place: 'other folders of the archive bucket',
+        gaps: [expect.stringContaining('s3:ListBucket')],
+      }),
+    ]),
   })
 })
 

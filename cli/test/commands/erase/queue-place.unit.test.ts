@@ -35,6 +35,7 @@ async function check({
   hasHold = true,
   reached = 0,
   readsRecords = true,
+  readsPosition = true,
   hasRestarted = false,
   handlerAge = 0,
   options = {},
@@ -51,6 +52,15 @@ async function check({
   const items = [...(effect === '' ? [] : [record]), ...(reached === 0 ? [] : [stored])]
   table.on(BatchGetCommand).resolves({ Responses: { inbox: items } })
   table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
+  const denial = Object.assign(new Error('denied'), { name: 'AccessDeniedException' })
+  const Key = { pk: stored.pk }
+  if (!readsPosition) {
+    table.on(GetCommand, { Key }).rejects(denial)
+    table.on(BatchGetCommand).callsFake(async (input) => {
+      if (JSON.stringify(input).includes(Key.pk)) throw denial
+      return { Responses: { inbox: items } }
+    })
+  }
   const aggregate = { aggregateType: 'Order', aggregateId: '1' }
   const outboxDrop = { ...aggregate, consumer: droppedBy, eventId: 'e1' }
   const outboxSkip = { ...aggregate, consumer: skippedFor, from: null, to: { version: 3, index: 0 } }
@@ -137,6 +147,11 @@ it.each([
   ['erases', 'had a handler, with --undelivered', GO_AHEAD, 0],
 ])('%s an event below the position that %s', async (_, __, facts, gaps) => {
   expect((await check({ reached: 3, handlerAge: DAY, ...facts })).gaps).toHaveLength(gaps)
+})
+
+it('does not reach the queue if the role may not read the position, even with --undelivered', async () => {
+  const { gaps } = await check({ ...GO_AHEAD, effect: 'COMPLETED', readsPosition: false })
+  expect(gaps).toEqual(['you lack permission: deploy `consumer.grantOperate(role)`'])
 })
 
 it('believes a count of 0 at once if every event is accounted for', async () => {
