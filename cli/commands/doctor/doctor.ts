@@ -1,6 +1,7 @@
 import type { OperateOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { stopIfNoDefinition } from '../shared/deployment/consumer.js'
 import { findConsumersInStack } from '../shared/deployment/consumers-in-stack.js'
 import { createConsumerScope } from '../shared/deployment/deployment.js'
 import { findProvenConsumers } from '../shared/deployment/find-consumers.js'
@@ -155,7 +156,7 @@ export const CHECKS: readonly Check[] = [
   permissions,
 ]
 
-/** Runs the checks in order. A check that cannot run does not stop the others. */
+/** Runs the checks in order. A check that cannot run does not stop the others. @throws NoDefinition */
 export async function examine<Context>(
   checks: readonly Check<Context>[],
   context: Context,
@@ -163,7 +164,10 @@ export async function examine<Context>(
 ): Promise<Finding[]> {
   const findings: Finding[] = []
   for (const { name, run } of checks) {
-    const answers = await run(context).catch((error: unknown) => unanswered(error, options))
+    const answers = await run(context).catch((error: unknown) => {
+      stopIfNoDefinition(error)
+      return unanswered(error, options)
+    })
     for (const answer of [answers].flat()) findings.push({ check: name, ...answer })
   }
   return findings

@@ -2,7 +2,7 @@
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { deniedAction } from '../errors.js'
-import type { Consumer } from '../shared/deployment/consumer.js'
+import { type Consumer, stopIfNoDefinition } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
@@ -54,7 +54,7 @@ interface UnreadableTarget {
 
 const NOBODY: ConsumerGroup<never> = { routes: [], unread: [], targets: [], consumers: [] }
 
-/** Never throws. @param sources the unlisted sources of the aggregate's events */
+/** @param sources the unlisted sources of the aggregate's events @throws NoDefinition */
 export async function findConsumersToSearch(
   context: Context,
   deployment: Deployment,
@@ -79,6 +79,7 @@ export async function findConsumersToSearch(
     const unlisted = await readGroup(context, widened, await addOtherRules(deployment, further))
     return { listed, unlisted: await addStacks(deployment, unlisted), remaining, errors: [], gaps, copies }
   } catch (error) {
+    stopIfNoDefinition(error)
     const errors = [whyFailed(error, context)]
     return { listed: NOBODY, unlisted: NOBODY, remaining: NOBODY, errors, gaps, copies }
   }
@@ -118,6 +119,7 @@ async function readGroup(
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
       targets.push({ ...route, name: consumer.name, consumer, subscription })
     } catch (error) {
+      stopIfNoDefinition(error)
       targets.push({ name: route.name, patterns: route.patterns, why: whyUnreadable(error, context) })
     }
   for (const { name, error } of unread)

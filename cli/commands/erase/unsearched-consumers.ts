@@ -11,7 +11,7 @@ import { findConsumerStack } from './consumer-flags.js'
 import type { Context } from './erasure.js'
 import type { Gap } from './finding.js'
 
-/** Never throws. */
+/** @throws NoDefinition */
 export async function countUnsearched(
   { options }: Context,
   deployment: Deployment,

@@ -86,7 +86,9 @@ export function pauseOrResume(
     }
     if (goal === 'paused')
       return { ...plan, limits: await limits(clock.now()), alarmNames: await readAlarmNames(scope, named) }
-    const { consumers, foreignConsumers = [] } = await consumerStatuses(scope, options)
+    // This is only for a hint, so a consumer without a definition must not prevent the resume.
+    const { consumers, foreignConsumers = [] } =
+      (await consumerStatuses(scope, options).catch(() => undefined)) ?? {}
     const resumed = named && queueName(named.queueUrl)
     const paused = [...(consumers ?? []), ...foreignConsumers].filter(
       ({ mapping, queue }) => mapping === 'Disabled' && queue !== resumed,

@@ -20,7 +20,14 @@ import { findRelayMapping, type Mapping } from '../aws/mappings.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { findOwningStack, isNoStack, StackContents } from '../aws/stack-contents.js'
 import { findSweepSchedule } from '../aws/sweep-schedule.js'
-import { type Consumer, type ConsumerAddress, describeConsumer } from './consumer.js'
+import {
+  type Consumer,
+  type ConsumerAddress,
+  describeConsumer,
+  NoDefinition,
+  NoDefinitionInOtherApp,
+} from './consumer.js'
+import { parseNamedStacks } from './named-stacks.js'
 import { openStackEvents, type ReadFeedback } from './stack-events.js'
 import { buildHistory, type HistoryOptions, parseStackName, type StackHistory } from './stack-history.js'
 
@@ -41,7 +48,7 @@ export interface Account {
   /** This account's subscribers, on all custom buses. */
   readonly accountSubscribers: () => Promise<readonly Subscriber[]>
   readonly subscriberDetails: (subscriber: Subscriber) => Promise<SubscriberDetails>
-  /** A consumer's queues, function and inbox. @throws CliError when a part of it is gone */
+  /** A consumer's queues, function and inbox. @throws CliError when a part of it is gone, or it has no definition */
   readonly consumer: (address: ConsumerAddress) => Promise<Consumer>
   /** All alarms in the Region. @throws CliError when there are too many */
   readonly alarms: () => Promise<Alarms>
@@ -86,6 +93,12 @@ export function createDeployment(
   return {
     ...account,
     outbox,
+    consumer: (address) =>
+      account.consumer(address).catch(async (error: unknown) => {
+        if (!(error instanceof NoDefinition) || (await isInApp(account, outbox, error.functionName)))
+          throw error
+        throw new NoDefinitionInOtherApp(error.message)
+      }),
     table: once(async () => {
       const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
       return Table ?? {}
@@ -98,6 +111,18 @@ export function createDeployment(
     rules: () => bus().rules(),
     targets: (rule) => bus().targets(rule),
   }
+}
+
+/** Whether the function is in the outbox's stack or one that the outbox names. A stack that cannot be listed has none. */
+async function isInApp(account: Account, outbox: OutboxResources, functionName = ''): Promise<boolean> {
+  for (const name of [outbox.stack ?? [], parseNamedStacks(outbox).names].flat()) {
+    const stacks = await account
+      .stack(name)
+      .then(async (root) => [root, ...(await root.nested()).stacks])
+      .catch(() => [])
+    if (stacks.some((stack) => stack.physicalIds('AWS::Lambda::Function').includes(functionName))) return true
+  }
+  return false
 }
 
 /** Like `createDeployment`, for a stack that has only consumers. */

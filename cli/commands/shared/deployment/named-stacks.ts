@@ -2,10 +2,14 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import type { StackHistories } from './stack-histories.js'
-import { parseStackName } from './stack-history.js'
+import { parseStackName, type StackHistory } from './stack-history.js'
 
 type Outbox = Pick<OutboxResources, 'environment' | 'stack'>
+
+interface ReadStacks {
+  readonly histories: readonly StackHistory[]
+  isWithin(stack: string, outer: string): boolean
+}
 
 /** The other stacks of the outbox's app that have a consumer. `unnamed` counts those whose names did not fit. */
 export function parseNamedStacks({ environment }: Outbox): { names: string[]; unnamed: number } {
@@ -15,10 +19,7 @@ export function parseNamedStacks({ environment }: Outbox): { names: string[]; un
 }
 
 /** How many of the unnamed stacks are surely not among those that were read. */
-export function unfoundStacks(
-  outbox: Outbox,
-  stacks: Pick<StackHistories, 'histories' | 'isWithin'>,
-): number {
+export function unfoundStacks(outbox: Outbox, stacks: ReadStacks): number {
   const { names, unnamed } = parseNamedStacks(outbox)
   const read = stacks.histories.map(({ name }) => name)
   const others = read

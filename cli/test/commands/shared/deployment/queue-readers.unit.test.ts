@@ -56,7 +56,10 @@ async function findIn(
     .on(GetFunctionConfigurationCommand)
     .callsFake(({ FunctionName }) => {
       readFunctions.push(FunctionName)
-      const Variables = FunctionName === 'f' ? { OUTBOX_CONSUMER_NAME: 'Shipping', ...variables } : {}
+      const Variables =
+        FunctionName === 'f'
+          ? { OUTBOX_CONSUMER_NAME: 'Shipping', OUTBOX_CONSUMER_DEFINITION: 'Shipping', ...variables }
+          : {}
       return { FunctionArn: FUNCTION.replace(/f$/, FunctionName), Environment: { Variables } }
     })
     .on(ListEventSourceMappingsCommand)
