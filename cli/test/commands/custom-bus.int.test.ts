@@ -24,10 +24,9 @@ import { DEFAULT_KEYS } from '../../../lib/environment.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli, runInShop } from '../../../test/support/cli/run-cli.js'
 import { editRow } from '../../../test/support/cloud/rows.js'
-import { thingHappened } from '../../../test/support/events.js'
 import { NO_PROGRESS } from '../../replay/replay-plan.js'
 import { ReplayRecords } from '../../replay/replay-records.js'
-import { addFunction, signIn } from './set-up.js'
+import { addFunction, defineRepeatable, signIn } from './set-up.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 const folder = await mkdtemp(join(tmpdir(), 'outbox-custom-bus-'))
@@ -41,14 +40,12 @@ const { cloud, documents, tableName, outboxName, write, writeBroken, repair } = 
   { customEventBus: true, migration: 'publish', archive: true },
   (stack, outbox) => {
     const operator = addFunction(stack, 'Operator', folder)
-    const events = [thingHappened]
     outbox.grantOperate(operator)
     outbox
-      .addConsumer('Plain', { events, handler: addFunction(stack, 'PlainHandler', folder) })
+      .addConsumer(defineRepeatable('Plain'), { handler: addFunction(stack, 'PlainHandler', folder) })
       .grantReplay(operator)
     outbox
-      .addConsumer('Ordered', {
-        events,
+      .addConsumer(defineRepeatable('Ordered'), {
         handler: addFunction(stack, 'OrderedHandler', folder),
         fifo: true,
         replays: true,

@@ -6,13 +6,12 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../test/support/cli/run-cli.js'
-import { thingHappened } from '../../../test/support/events.js'
 import type { Finding } from '../../commands/doctor/check.js'
-import { addFunction, signIn } from './set-up.js'
+import { addFunction, defineRepeatable, signIn } from './set-up.js'
 import { waitInCloudTime } from './skip-waits.js'
 
 const { cloud, write } = await setUpCliCloud({ monitoring: false }, (stack, outbox) => {
-  const mail = outbox.addConsumer('Mail', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
+  const mail = outbox.addConsumer(defineRepeatable('Mail'), { handler: addFunction(stack, 'Handler') })
   mail.handler.addEventSource(new SqsEventSource(new Queue(stack, 'Returns')))
   const operator = addFunction(stack, 'Operator')
   for (const owner of [outbox, mail]) {

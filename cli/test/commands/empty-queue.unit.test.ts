@@ -28,7 +28,15 @@ const outbox = {
   deadLetterQueueUrl: 'queue',
   environment: {},
 }
-const BOOKS = { name: 'Books', queueUrl: 'new', deadLetterQueueUrl: '', isFifo: false, mappingState: '' }
+const BOOKS = {
+  name: 'Books',
+  queueUrl: 'new',
+  deadLetterQueueUrl: '',
+  isFifo: false,
+  mappingState: '',
+  bucket: 'kept',
+  giveUpSeconds: 86_400,
+}
 const DEATH = { key: { partition: 'OUTBOX#Order#1', sort: 'e1' }, diedAt: '2026-03-01T12:00:00.000Z#1' }
 
 interface Queue {

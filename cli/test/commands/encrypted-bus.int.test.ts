@@ -9,8 +9,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../test/support/cli/run-cli.js'
-import { thingHappened } from '../../../test/support/events.js'
-import { addFunction, signIn } from './set-up.js'
+import { addFunction, defineRepeatable, signIn } from './set-up.js'
 
 const QUIET = { monitoring: false, sweeper: { interval: Duration.hours(1) } } as const
 const { cloud } = await setUpCliCloud(QUIET, (stack) => {
@@ -19,9 +18,8 @@ const { cloud } = await setUpCliCloud(QUIET, (stack) => {
   const eventBus = new EventBus(stack, 'Bus', { eventBusName: 'company', kmsKey })
   const outbox = new TransactionalOutbox(stack, 'Outbox', { ...QUIET, source: 'shop', eventBus })
   const scope = new Stack(stack.node.root, 'Warehouse')
-  const props = { events: [thingHappened], retry: true }
-  const mail = outbox.addConsumer('Mail', { ...props, handler: addFunction(stack, 'Handler') })
-  outbox.addConsumer('Shipping', { ...props, handler: addFunction(scope, 'Handler'), scope })
+  const mail = outbox.addConsumer(defineRepeatable('Mail'), { handler: addFunction(stack, 'Handler') })
+  outbox.addConsumer(defineRepeatable('Shipping'), { handler: addFunction(scope, 'Handler'), scope })
   const [operator, withKey] = [addFunction(stack, 'Operator'), addFunction(stack, 'WithKey')]
   for (const owner of [outbox, mail]) {
     owner.grantOperate(operator)

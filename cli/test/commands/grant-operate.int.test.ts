@@ -17,9 +17,8 @@ import { newFence } from '../../../lib/store/row.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../test/support/cloud/rows.js'
-import { thingHappened } from '../../../test/support/events.js'
 import { findsAggregatesWithSlashes } from './aggregates-with-slashes.js'
-import { addFunction, signIn } from './set-up.js'
+import { addFunction, defineRepeatable, signIn } from './set-up.js'
 import { waitInCloudTime } from './skip-waits.js'
 
 const folder = await mkdtemp(join(tmpdir(), 'outbox-granted-'))
@@ -31,7 +30,7 @@ const setup = await setUpCliCloud(
     const operator = addFunction(stack, 'Operator')
     outbox.grantOperate(operator)
     outbox
-      .addConsumer('Shipping', { events: [thingHappened], handler: addFunction(stack, 'Handler') })
+      .addConsumer(defineRepeatable('Shipping'), { handler: addFunction(stack, 'Handler') })
       .grantReplay(operator)
     const dropper = addFunction(stack, 'Dropper')
     outbox.grantOperate(dropper)

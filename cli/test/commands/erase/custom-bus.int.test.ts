@@ -3,7 +3,7 @@ import { expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, otherEvent, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
@@ -14,7 +14,7 @@ const setup = await setUpCliCloud(
     const eraser = addFunction(stack, 'Eraser')
     outbox.grantErase(eraser)
     outbox
-      .addConsumer('Mail', { events: ['Other'], handler: addFunction(stack, 'Handler') })
+      .addConsumer(defineRepeatable('Mail', otherEvent), { handler: addFunction(stack, 'Handler') })
       .grantErase(eraser)
   },
 )

@@ -5,7 +5,7 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { Duration, Stack } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
-import { defineEvent, Outbox } from 'serverless-outbox'
+import { defineConsumer, defineEvent, Outbox } from 'serverless-outbox'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { z } from 'zod'
@@ -21,7 +21,7 @@ import { shellCommands } from '../../../../test/support/docs/shell.js'
 import { browseQueue } from '../../../commands/shared/aws/browse-queue.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 import { QueueReader } from '../../../commands/shared/aws/queue-reader.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, otherEvent, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
@@ -38,14 +38,15 @@ const setup = await setUpCliCloud(
   { archive: true, eventArchive: { retention: Duration.days(3) } },
   (shop, outbox) => {
     const ops = new Stack(shop.node.root, 'Ops')
-    const mail = outbox.addConsumer('Mail', {
-      events: ['Other'],
-      handler: addFunction(shop, 'Handler'),
-      retry: true,
-      fifo: true,
-      inbox: { table: outbox.table },
-      encryptionKey: new Key(shop, 'Key'),
-    })
+    const mail = outbox.addConsumer(
+      defineConsumer('Mail', { events: [otherEvent], effects: 'transaction' }),
+      {
+        handler: addFunction(shop, 'Handler'),
+        fifo: true,
+        inbox: { table: outbox.table },
+        encryptionKey: new Key(shop, 'Key'),
+      },
+    )
     const [eraser, operator] = [addFunction(ops, 'Eraser'), addFunction(ops, 'Operator')]
     outbox.grantErase(eraser)
     mail.grantErase(eraser)

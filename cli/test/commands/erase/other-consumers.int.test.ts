@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, signIn } from '../set-up.js'
 import { skipWaits } from '../skip-waits.js'
 import { useShortPolls } from './short-polls.js'
 
@@ -25,10 +25,9 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
       const { customEventBus } = outbox
       const bus = customEventBus ? { customEventBus } : { eventBus: outbox.eventBus }
       const addConsumer = (stack: Stack, name: string, source: string) =>
-        new OutboxConsumer(stack, name, {
+        new OutboxConsumer(stack, name, defineRepeatable(name), {
           ...bus,
           source,
-          events: ['ThingHappened'],
           handler: addFunction(stack, `HandlerOf${name}`),
         })
       new TransactionalOutbox(shop, 'Billing', { ...bus, source: 'billing', monitoring: false })

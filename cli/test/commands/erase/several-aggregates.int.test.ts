@@ -12,13 +12,12 @@ import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../../test/support/events.js'
 import type { EraseDocument } from '../../../commands/erase/report-json.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, otherEvent, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
 
 useShortPolls()
 const setup = await setUpCliCloud({ archive: true, monitoring: false }, (shop, outbox) => {
-  const mail = outbox.addConsumer('Mail', {
-    events: ['Other'],
+  const mail = outbox.addConsumer(defineRepeatable('Mail', otherEvent), {
     handler: addFunction(shop, 'Handler'),
     fifo: true,
   })

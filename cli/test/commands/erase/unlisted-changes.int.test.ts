@@ -4,14 +4,14 @@ import { join } from 'node:path'
 import { EventBridge } from '@aws-sdk/client-eventbridge'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { App, Stack } from 'aws-cdk-lib'
-import { Outbox, type OutboxEvent } from 'serverless-outbox'
+import { defineEvent, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { thingHappened } from '../../../../test/support/events.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, signIn } from '../set-up.js'
 import { skipWaits } from '../skip-waits.js'
 import { useShortPolls } from './short-polls.js'
 
@@ -19,8 +19,13 @@ const props = { source: 'shop', monitoring: false } as const
 
 function addConsumers(shop: Stack, { eventBus }: TransactionalOutbox, isFifo = false): void {
   const add = (stack: Stack, name: string, source: string, type: string) => {
-    const common = { eventBus, source, events: [type], handler: addFunction(stack, `HandlerOf${name}`) }
-    new OutboxConsumer(stack, name, isFifo && stack !== shop ? { ...common, fifo: true } : common)
+    const event = defineEvent(type, { version: 1, aggregateType: 'Thing', schema: thingHappened.schema })
+    new OutboxConsumer(stack, name, defineRepeatable(name, event), {
+      eventBus,
+      source,
+      handler: addFunction(stack, `HandlerOf${name}`),
+      fifo: isFifo && stack !== shop,
+    })
   }
   const shipping = new Stack(shop.node.root, 'Shipping')
   add(shipping, 'Parcels', 'parcels', 'ThingHappened')

@@ -9,19 +9,20 @@ import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
-import { thingHappened } from '../../../../test/support/events.js'
-import { addFunction, signIn } from '../set-up.js'
+import { addFunction, defineRepeatable, signIn } from '../set-up.js'
 import { waitInCloudTime } from '../skip-waits.js'
 
 const { cloud, write, queues } = await setUpCliCloud(
   { customEventBus: true, monitoring: false },
   (stack, outbox) => {
-    const events = [thingHappened]
     const other = new Stack(stack.node.root, 'Warehouse')
     const handler = addFunction(other, 'Handler')
     handler.addEventSource(new SqsEventSource(new Queue(other, 'Returns')))
-    const shipping = outbox.addConsumer('Shipping', { events, handler, scope: other, maxReceiveCount: 1 })
-    const mail = outbox.addConsumer('Mail', { events, handler: addFunction(stack, 'MailHandler') })
+    const shipping = outbox.addConsumer(defineRepeatable('Shipping'), { handler, scope: other })
+    // One receive would make a waiting event a dead letter.
+    const queue = shipping.queue.node.defaultChild as CfnResource
+    queue.addPropertyOverride('RedrivePolicy.maxReceiveCount', 1)
+    const mail = outbox.addConsumer(defineRepeatable('Mail'), { handler: addFunction(stack, 'MailHandler') })
     const [pauser, operator] = [addFunction(other, 'Pauser'), addFunction(other, 'Operator')]
     for (const role of [pauser, operator]) {
       outbox.grantOperate(role)
@@ -168,9 +169,8 @@ it('needs the grant of exactly what it pauses', async () => {
 })
 
 it('keeps `status` and `doctor` working for a role that may not list schedules', async () => {
-  const diagnosis = await json('doctor')
   const allow = deny('scheduler', 'ListSchedules')
-  expect(await json('doctor')).toEqual(diagnosis)
+  expect(await run('doctor')).toMatch(/\nunknown +pause +You lack permission/)
   expect(await json('status')).toMatchObject({ relayMapping: 'Enabled', sweepSchedule: null })
   allow()
   await run('pause --yes')

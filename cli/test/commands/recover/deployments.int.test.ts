@@ -28,7 +28,7 @@ import { setUpVersions, type Version } from './set-up.js'
 useShortPolls()
 
 const synth = await setUpVersions()
-const cloud = await startEnforcedCloud({ assembly: synth({ retry: true, isDown: true }) })
+const cloud = await startEnforcedCloud({ assembly: synth({ isDown: true }) })
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const sqs = new SQSClient(cloud.clientConfig)
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
@@ -106,7 +106,7 @@ const first = {
 }
 let found: Finding[] = []
 
-it('finds the waiting events, dead letters and kept letters after `fifo` is added and `retry` removed', async () => {
+it('finds the waiting events, dead letters and kept letters after `fifo` is added', async () => {
   await publish('shop', ...[3, 1, 4, 2].map((version) => eventOf('a', version)), eventOf('bad', 1))
   const body = JSON.stringify(eventBridgeEvent(eventOf('kept', 1), { source: 'shop' }))
   const letter = { messageId: randomUUID(), sentAt: new Date().toISOString(), body, attributes: {} }
@@ -142,9 +142,9 @@ it('`erase` names them, and is not complete', async () => {
   ])
 })
 
-it('a role of an earlier release hears that it cannot check, and keeps its exit codes', async () => {
-  expect(await doctor('Earlier')).toMatchObject({ code: 0, findings: [{ result: 'unknown' }] })
-  expect(await run('Earlier', 'erase', 'Thing/nobody', '--dry-run')).toMatchObject({
+it('a role that may not read stack events hears that it cannot check, and does not fail', async () => {
+  expect(await doctor('WithoutStackEvents')).toMatchObject({ code: 0, findings: [{ result: 'unknown' }] })
+  expect(await run('WithoutStackEvents', 'erase', 'Thing/nobody', '--dry-run')).toMatchObject({
     code: 0,
     notChecked: expect.arrayContaining([
       expect.objectContaining({ why: expect.stringContaining('DescribeStackEvents') }),
@@ -239,7 +239,7 @@ const handledAsAccounts = eventOf('a', 7)
 it('gives a renamed consumer its events, and its inbox before them', async () => {
   await deploy({ fifo: true, isDown: true })
   await publish('shop', eventOf('a', 5), eventOf('a', 6))
-  await replaceQueues({ id: 'Accounts', hasHold: true })
+  await replaceQueues({ id: 'Accounts', isOrdered: true })
   await publish('shop', handledAsAccounts)
   await cloud.clock.advance('30s')
 
@@ -273,7 +273,7 @@ it('does not call a queue empty before SQS has had the time to count it', async 
 
 it('only warns of a new `consumerName`, unless the consumer waits for earlier events', async () => {
   const leftover = { kind: 'inbox' }
-  await deploy({ id: 'Ledger', hasHold: true })
+  await deploy({ id: 'Ledger', isOrdered: true })
   expect(await doctor()).toMatchObject({ code: 1, findings: [{ leftover }, { leftover }] })
   await deploy({ id: 'Ledger' })
   const warning = { result: 'ok', isWarning: true, leftover }

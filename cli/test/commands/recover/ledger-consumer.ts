@@ -1,19 +1,16 @@
-import { createConsumer, on, PermanentError } from 'serverless-outbox'
-import { thingHappened } from '../../../../test/support/events.js'
+import { createConsumer, PermanentError } from 'serverless-outbox'
+import { books, orderedBooks } from './ledger-definition.js'
 
-const inbox = { effects: 'transaction' } as const
+const definition = process.env['ORDERED'] ? orderedBooks : books
 
 /** Appends each event's version to its aggregate's item. While DOWN is set, every event fails, and `bad` for good. */
-const append = on(thingHappened, ({ aggregateId, aggregateVersion = 0 }, tx) => {
-  if (process.env['DOWN']) throw aggregateId === 'bad' ? new PermanentError('Rejected') : new Error('down')
-  tx.update({
-    TableName: process.env['OUTBOX_INBOX_TABLE_NAME'],
-    Key: { pk: 'LEDGER', sk: aggregateId },
-    UpdateExpression: 'SET seen = list_append(if_not_exists(seen, :none), :version)',
-    ExpressionAttributeValues: { ':none': [], ':version': [aggregateVersion] },
-  })
+export const handler = createConsumer(definition, {
+  ThingHappened: ({ aggregateId, aggregateVersion = 0 }, tx) => {
+    if (process.env['DOWN']) throw aggregateId === 'bad' ? new PermanentError('Rejected') : new Error('down')
+    tx.update({
+      Key: { pk: 'LEDGER', sk: aggregateId },
+      UpdateExpression: 'SET seen = list_append(if_not_exists(seen, :none), :version)',
+      ExpressionAttributeValues: { ':none': [], ':version': [aggregateVersion] },
+    })
+  },
 })
-
-export const handler = process.env['OUTBOX_HOLD_DEADLINE_SECONDS']
-  ? createConsumer({ inbox, events: [append], allEventsOf: 'Thing', hold: { start: 'first' } })
-  : createConsumer({ inbox, events: [append] })

@@ -17,7 +17,15 @@ import { Tally } from '../../../commands/recover/tally.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 
 const FORMER = 'http://127.0.0.1/1/former'
-const FIFO = { name: 'Books', queueUrl: 'new.fifo', deadLetterQueueUrl: '', isFifo: true, mappingState: '' }
+const FIFO = {
+  name: 'Books',
+  queueUrl: 'new.fifo',
+  deadLetterQueueUrl: '',
+  isFifo: true,
+  mappingState: '',
+  bucket: 'kept',
+  giveUpSeconds: 86_400,
+}
 
 interface Options extends Partial<LetterMove> {
   /** The number of the send that fails, from 1. */

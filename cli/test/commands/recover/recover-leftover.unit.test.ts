@@ -48,7 +48,15 @@ it("moves a classic rule's undelivered events after a move to a custom bus, and 
     {
       leftover: { kind: 'undelivered queue', name: 'former', address: 'former', stack: 'Shop', leftAt: 0 },
       contents: { count: 2 },
-      consumer: { name: 'Books', queueUrl: 'new', deadLetterQueueUrl: '', isFifo: false, mappingState: '' },
+      consumer: {
+        name: 'Books',
+        queueUrl: 'new',
+        deadLetterQueueUrl: '',
+        isFifo: false,
+        mappingState: '',
+        bucket: 'kept',
+        giveUpSeconds: 86_400,
+      },
     },
     UNATTENDED,
   )

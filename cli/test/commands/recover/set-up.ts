@@ -9,15 +9,15 @@ import { Construct } from 'constructs'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
 import { bundleFunction } from '../../../../test/support/cloud/bundle-function.js'
-import { addFunction } from '../set-up.js'
+import { addFunction, defineRepeatable, otherEvent } from '../set-up.js'
+import { books, orderedBooks } from './ledger-definition.js'
 
 /** What differs from one deployment to the next. */
 export interface Version {
   readonly id?: string
   readonly consumerName?: string
   readonly fifo?: boolean
-  readonly retry?: boolean
-  readonly hasHold?: boolean
+  readonly isOrdered?: boolean
   readonly isDown?: boolean
   readonly source?: string
   /** The source that the other stack's consumer listens to, if it is not the outbox's. */
@@ -44,13 +44,12 @@ export async function setUpVersions(): Promise<(version: Version) => string> {
 
 /** `Shop` has the outbox, the consumer that changes, and four roles. `Team` has the bus and another consumer. */
 function addStacks(app: App, version: Version, code: string): void {
-  const { id = 'Books', consumerName, fifo, retry, hasHold, isDown, source = 'shop', isWrapped } = version
+  const { id = 'Books', consumerName = id, fifo, isOrdered, isDown, source = 'shop', isWrapped } = version
   const team = new Stack(app, 'Team')
   const eventBus = new EventBus(team, 'Bus')
-  const mail = new OutboxConsumer(team, 'Mail', {
+  const mail = new OutboxConsumer(team, 'Mail', defineRepeatable('Mail', otherEvent), {
     eventBus,
     source: version.teamSource ?? source,
-    events: ['Other'],
     handler: addFunction(team, 'Handler'),
   })
 
@@ -72,25 +71,26 @@ function addStacks(app: App, version: Version, code: string): void {
   })
   const handler = addFunction(shop, 'Handler', code)
   if (isDown) handler.addEnvironment('DOWN', 'true')
+  if (isOrdered) handler.addEnvironment('ORDERED', 'true')
   table.grantReadWriteData(handler)
-  const props = { handler, consumerName, allEventsOf: 'Thing', inbox: { table }, retry }
-  const unheld = fifo ? ({ ...props, fifo } as const) : props
-  const consumer = outbox.addConsumer(id, hasHold ? { ...props, hold: {} } : unheld)
+  const props = { id, consumerName, handler, inbox: { table } }
+  const consumer = isOrdered
+    ? outbox.addConsumer(orderedBooks, props)
+    : outbox.addConsumer(books, { ...props, fifo })
 
   const role = (name: string) => addFunction(shop, name)
-  const [operator, recoverer, earlier, eraser] = [
+  const [operator, recoverer, restricted, eraser] = [
     role('Operator'),
     role('Recoverer'),
-    role('Earlier'),
+    role('WithoutStackEvents'),
     role('Eraser'),
   ]
   for (const owner of [outbox, consumer, mail]) {
-    for (const one of [operator, recoverer, earlier]) owner.grantOperate(one)
-    for (const one of [eraser, earlier]) owner.grantErase(one)
+    for (const one of [operator, recoverer, restricted]) owner.grantOperate(one)
+    for (const one of [eraser, restricted]) owner.grantErase(one)
   }
   for (const owner of [outbox, consumer]) owner.grantRecover(recoverer)
   consumer.grantReplay(recoverer)
-  // What the grants of 0.3.0 did not allow.
   const actions = ['cloudformation:DescribeStackEvents', 'cloudformation:DescribeStackResources']
-  earlier.addToRolePolicy(new PolicyStatement({ effect: Effect.DENY, actions, resources: ['*'] }))
+  restricted.addToRolePolicy(new PolicyStatement({ effect: Effect.DENY, actions, resources: ['*'] }))
 }

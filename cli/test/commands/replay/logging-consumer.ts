@@ -1,11 +1,8 @@
-import { createConsumer, on } from 'serverless-outbox'
-import { thingHappened } from '../../../../test/support/events.js'
+import { createConsumer } from 'serverless-outbox'
+import { logger } from './logging-definition.js'
 
 /** Logs each event, and whether it arrived as a replay. */
-export const handler = createConsumer({
-  events: [
-    on(thingHappened, ({ eventId, aggregateId, isReplay }) =>
-      console.log(`handled ${JSON.stringify({ eventId, aggregateId, isReplay })}`),
-    ),
-  ],
+export const handler = createConsumer(logger, {
+  ThingHappened: ({ eventId, aggregateId, isReplay }) =>
+    console.log(`handled ${JSON.stringify({ eventId, aggregateId, isReplay })}`),
 })

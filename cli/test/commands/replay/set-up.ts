@@ -18,6 +18,7 @@ import type { ReplayOptions } from '../../../commands/replay/options.js'
 import { registerRunningCloud } from '../../../commands/running-cloud.js'
 import type { Terminal } from '../../../commands/terminal.js'
 import { addFunction } from '../set-up.js'
+import { logger } from './logging-definition.js'
 
 /** What logging-consumer.ts logs for each event. */
 interface Handled {
@@ -46,12 +47,13 @@ export async function setUpReplayCloud() {
   const code = await bundleConsumer()
   const setup = await setUpCliCloud({ archive: true, eventArchive: {} }, (stack, outbox) => {
     const props = (id: Consumer) => ({
-      events: [thingHappened],
+      id,
+      consumerName: id,
       handler: addFunction(stack, `${id}Handler`, code),
     })
-    outbox.addConsumer('Plain', props('Plain'))
-    outbox.addConsumer('Replaying', { ...props('Replaying'), replays: true })
-    outbox.addConsumer('Ordered', { ...props('Ordered'), fifo: true })
+    outbox.addConsumer(logger, props('Plain'))
+    outbox.addConsumer(logger, { ...props('Replaying'), replays: true })
+    outbox.addConsumer(logger, { ...props('Ordered'), fifo: true })
   })
   const { cloud, folder, documents, outboxName, tableName } = setup
   const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })

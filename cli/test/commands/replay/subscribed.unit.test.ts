@@ -63,7 +63,15 @@ function mailRecipient(nameInStackEvents: string | undefined): Recipient {
       sameInboxSince: 0,
       functionDeployments: [],
     },
-    consumer: { name: 'Mail', queueUrl: '', deadLetterQueueUrl: '', isFifo: false, mappingState: 'Enabled' },
+    consumer: {
+      name: 'Mail',
+      queueUrl: '',
+      deadLetterQueueUrl: '',
+      isFifo: false,
+      mappingState: 'Enabled',
+      bucket: 'kept',
+      giveUpSeconds: 86_400,
+    },
     warnings: [],
   }
 }

@@ -15,15 +15,14 @@ import {
   SendMessageCommand,
 } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient, GetCommand, PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
-import { Stack } from 'aws-cdk-lib'
+import { type CfnResource, Stack } from 'aws-cdk-lib'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import { LambdaFunction as LambdaTarget } from 'aws-cdk-lib/aws-events-targets'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
-import { defineEvent, Outbox } from 'serverless-outbox'
+import { defineConsumer, Outbox } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import { z } from 'zod'
 import { EffectRecords } from '../../../../../lib/consumer/inbox/effect-records.js'
 import { InboxStore } from '../../../../../lib/consumer/inbox/inbox-store.js'
 import type { Metadata } from '../../../../../lib/consumer/message/message.js'
@@ -34,7 +33,7 @@ import { runInShop } from '../../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../../../test/support/events.js'
 import type { History } from '../../../../commands/history/history.js'
-import { addFunction, signIn } from '../../set-up.js'
+import { addFunction, defineRepeatable, otherEvent, signIn } from '../../set-up.js'
 
 const code = await mkdtemp(join(tmpdir(), 'outbox-consumers-'))
 await writeFile(
@@ -56,27 +55,22 @@ const setup = await setUpCliCloud({}, (shop, outbox) => {
     targets: [direct],
   })
   const [post, ops] = [new Stack(shop.node.root, 'Post'), new Stack(shop.node.root, 'Ops')]
-  const events = [thingHappened]
-  const consumers = [
-    outbox.addConsumer('Plain', {
-      events,
-      handler: addFunction(shop, 'PlainHandler', code),
-      maxReceiveCount: 1,
-    }),
-    outbox.addConsumer('Mail', {
-      scope: post,
-      events: ['Other'],
-      handler: addFunction(post, 'MailHandler', code),
-      retry: true,
-      fifo: true,
-      inbox: true,
-    }),
-  ]
+  const plain = outbox.addConsumer(defineRepeatable('Plain'), {
+    handler: addFunction(shop, 'PlainHandler', code),
+  })
+  // Its handler does not use `createConsumer`, so SQS moves a failed event to the dead-letter queue.
+  const plainQueue = plain.queue.node.defaultChild as CfnResource
+  plainQueue.addPropertyOverride('RedrivePolicy.maxReceiveCount', 1)
+  const mail = outbox.addConsumer(defineConsumer('Mail', { events: [otherEvent], effects: 'outside' }), {
+    scope: post,
+    handler: addFunction(post, 'MailHandler', code),
+    fifo: true,
+  })
+  const consumers = [plain, mail]
   // It shares the bus, but is not a consumer of this outbox.
-  new OutboxConsumer(post, 'Foreign', {
+  new OutboxConsumer(post, 'Foreign', defineRepeatable('Foreign'), {
     eventBus: outbox.eventBus,
     source: 'bank',
-    events,
     handler: addFunction(post, 'Bank', code),
   })
   const role = (id: string) => {
@@ -84,15 +78,14 @@ const setup = await setUpCliCloud({}, (shop, outbox) => {
     outbox.grantOperate(fn)
     return fn
   }
-  const [operator, replayer, earlier] = [role('Operator'), role('Replayer'), role('Earlier')]
+  const [operator, replayer, withoutRules] = [role('Operator'), role('Replayer'), role('WithoutRules')]
   outbox.grantDrop(operator)
   for (const consumer of consumers) {
     consumer.grantOperate(operator)
     consumer.grantReplay(replayer)
   }
   role('OutboxOnly')
-  // Earlier releases did not grant this.
-  earlier.addToRolePolicy(
+  withoutRules.addToRolePolicy(
     new PolicyStatement({ effect: Effect.DENY, actions: ['events:ListRules'], resources: ['*'] }),
   )
 })
@@ -153,7 +146,7 @@ async function putInBucket({ body, groupId }: ReturnType<typeof letter>) {
 const received = (handler: string) =>
   cloud.logLines(handler).flatMap((line) => /got (.*)/.exec(line)?.[1] ?? [])
 
-describe('with a FIFO consumer that has `retry` and is in another stack', () => {
+describe('with a FIFO consumer in another stack', () => {
   const oldest = letter('a', 31)
   const later = Array.from({ length: 12 }, () => letter('a'))
   let Key = ''
@@ -181,8 +174,8 @@ describe('with a FIFO consumer that has `retry` and is in another stack', () => 
     const { out } = await outbox('doctor', 'Replayer')
     const lines = out.match(/^\w+ +(guarantee|other rules) .*/gm)?.map((line) => line.replace(/ +/g, ' '))
     expect(lines).toEqual([
-      'warning guarantee Mail: an inbox skips duplicates (the stack does not say which kind); retried for 1 day; dead letters are kept; alarms notify nobody',
-      'warning guarantee Plain: effects can repeat (no inbox); not retried; dead letters expire within 14 days; alarms notify nobody',
+      'warning guarantee Mail: an effect repeats only after a crash, an error or a timeout; retried for 1 day; dead letters are kept; alarms notify nobody',
+      'warning guarantee Plain: effects can repeat (no inbox); retried for 1 day; dead letters are kept; alarms notify nobody',
       expect.stringMatching(/^warning other rules direct invokes \S+ directly: .* an event is lost after/),
     ])
   })
@@ -214,11 +207,11 @@ describe('with a FIFO consumer that has `retry` and is in another stack', () => 
       dead: 0,
       consumers: [{ name: 'Mail', dead: null, error: expect.stringContaining('consumer.grantOperate') }, {}],
     })
-    expect(await outbox('status', 'Earlier')).toMatchObject({
+    expect(await outbox('status', 'WithoutRules')).toMatchObject({
       code: 0,
       out: expect.stringMatching(/consumers +unknown: you lack permission for events:ListRules/),
     })
-    expect(await outbox('doctor', 'Earlier')).toMatchObject({
+    expect(await outbox('doctor', 'WithoutRules')).toMatchObject({
       code: 0,
       out: expect.stringMatching(/unknown +consumers +Cannot list them.*0 problems, 1 unknown/s),
     })
@@ -271,7 +264,7 @@ describe('with a FIFO consumer that has `retry` and is in another stack', () => 
   })
 })
 
-it('drop deletes a dead letter of a consumer without `retry` only after recording it', async () => {
+it('drop deletes a dead letter that SQS has moved only after recording it', async () => {
   const { eventId } = await write('poison')
   await cloud.quiet()
   await cloud.clock.advance('30s')
@@ -366,7 +359,7 @@ it.each(['list --status dead', 'show 42', 'redrive 42 --yes', 'drop 42 --yes'])(
 )
 
 it('list prints no --consumer hint and no error for a role that cannot list the consumers', async () => {
-  expect(await outbox('list --status dead', 'Earlier')).toEqual({
+  expect(await outbox('list --status dead', 'WithoutRules')).toEqual({
     code: 0,
     out: 'No dead events.\n',
     error: '',
@@ -374,12 +367,7 @@ it('list prints no --consumer hint and no error for a role that cannot list the 
 })
 
 describe('history', () => {
-  const other = defineEvent('Other', {
-    version: 1,
-    aggregateType: 'Thing',
-    schema: z.object({ text: z.string() }),
-  })
-  const create = () => other.create({ aggregateId: '42', data: { text: 'secret' } })
+  const create = () => otherEvent.create({ aggregateId: '42', data: { text: 'secret' } })
   const [handled, sent, dead, lost] = [create(), create(), create(), create()]
   const inbox = {
     tableName: cloud.physicalId('Post/Mail/Inbox'),
@@ -446,7 +434,7 @@ describe('history', () => {
       expect.stringMatching(/inbox of Mail.*GetItem.*consumer.grantOperate/),
     )
     expect(states(await json('history Thing/42', 'OutboxOnly'))[0]).toBe('published unknown notMeant')
-    expect(await outbox('history Thing/42', 'Earlier')).toMatchObject({
+    expect(await outbox('history Thing/42', 'WithoutRules')).toMatchObject({
       code: 0,
       out: expect.stringContaining(lost.eventId),
       error: expect.stringContaining('Cannot list the consumers: you lack permission for events:ListRules'),

@@ -111,7 +111,6 @@ it.each<[string, Given, number]>([
   ],
   ["by all of the queue's receives after a crash", { metrics: { Errors: at(5, 1) } }, 1_633],
   ["by all of the queue's receives after throttling", { metrics: { Throttles: at(5, 1) } }, 1_633],
-  ["by all of the queue's receives without `retry`", { consumer: { giveUpSeconds: undefined } }, 1_633],
   ['no further for a redrive that has been handled', { replay: { minutesAgo: 40, to: 'Mail' } }, 33],
   ["no further for another consumer's redrive", { replay: { minutesAgo: 1, to: 'Other' } }, 33],
 ])('goes back %s', async (_, given, minutes) => {

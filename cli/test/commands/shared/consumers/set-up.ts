@@ -86,6 +86,7 @@ export function setUpDeadLetters(
     isFifo: true,
     mappingState: 'Enabled',
     bucket: 'bucket',
+    giveUpSeconds: 86_400,
     ...settings,
   }
   const clients = { ...awsClients({ region: 'us-east-1' }), caller: async () => 'arn:me' }

@@ -12,7 +12,7 @@ import { runCli } from '../../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../../test/support/cloud/rows.js'
 import type { Finding } from '../../../../commands/doctor/check.js'
 import { useShortPolls } from '../../erase/short-polls.js'
-import { addFunction, signIn } from '../../set-up.js'
+import { addFunction, defineRepeatable, signIn } from '../../set-up.js'
 
 useShortPolls()
 
@@ -24,8 +24,7 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const [other, roles] = [new Stack(shop.node.root, 'Other'), new Stack(shop.node.root, 'Roles')]
   const bank = new TransactionalOutbox(other, 'Outbox', { source: 'bank', eventBus, monitoring: false })
   const add = (owner: TransactionalOutbox, name: string, stack: Stack) =>
-    owner.addConsumer(name, {
-      events: ['ThingHappened'],
+    owner.addConsumer(defineRepeatable(name), {
       handler: addFunction(stack, `${name}Handler`),
       ...(stack !== Stack.of(owner) && { scope: stack }),
     })
@@ -53,8 +52,7 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const twins = Stack.of(cards)
   add(new TransactionalOutbox(twins, 'Loans', { source: 'loans', monitoring: false }), 'OfLoans', twins)
   for (const stack of [twins, new Stack(shop.node.root, 'MoreTwins')])
-    cards.addConsumer('Twin', {
-      events: ['ThingHappened'],
+    cards.addConsumer(defineRepeatable('Twin'), {
       handler: addFunction(stack, 'TwinHandler'),
       scope: stack,
     })

@@ -5,7 +5,6 @@ import { CfnResource, Stack } from 'aws-cdk-lib'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import { LambdaFunction } from 'aws-cdk-lib/aws-events-targets'
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
-import { defineConsumer } from 'serverless-outbox'
 import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -15,7 +14,7 @@ import { thingHappened } from '../../../../../test/support/events.js'
 import type { Finding } from '../../../../commands/doctor/check.js'
 import { registerRunningCloud } from '../../../../commands/running-cloud.js'
 import { useShortPolls } from '../../erase/short-polls.js'
-import { addFunction, signIn } from '../../set-up.js'
+import { addFunction, defineRepeatable, signIn } from '../../set-up.js'
 
 useShortPolls()
 
@@ -33,7 +32,6 @@ const EXTRA_ACTIONS = [
 const { cloud, folder, queues } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
   const { eventBus } = outbox
   const [depot, roles] = [new Stack(shop.node.root, 'Depot'), new Stack(shop.node.root, 'Roles')]
-  const define = (name: string) => defineConsumer(name, { events: [thingHappened], effects: 'repeatable' })
   const propsFor = (stack: Stack, name: string) => ({
     source: 'bank',
     handler: addFunction(stack, `${name}Handler`),
@@ -41,13 +39,16 @@ const { cloud, folder, queues } = await setUpCliCloud({ monitoring: false }, (sh
   const bus = new CfnResource(depot, 'Bus', { type: 'AWS::EventsV2::EventBus', properties: { Name: 'bank' } })
   const customEventBus = { eventBusArn: bus.ref }
   const consumers = [
-    new OutboxConsumer(depot, 'Books', define('Books'), { ...propsFor(depot, 'Books'), eventBus }),
-    new OutboxConsumer(depot, 'Stock', define('Stock'), { ...propsFor(depot, 'Stock'), customEventBus }),
-    new OutboxConsumer(shop, 'Mail', define('Mail'), { ...propsFor(shop, 'Mail'), eventBus }),
-    new OutboxConsumer(shop, 'Audit', { ...propsFor(shop, 'Audit'), events: ['ThingHappened'], eventBus }),
+    new OutboxConsumer(depot, 'Books', defineRepeatable('Books'), { ...propsFor(depot, 'Books'), eventBus }),
+    new OutboxConsumer(depot, 'Stock', defineRepeatable('Stock'), {
+      ...propsFor(depot, 'Stock'),
+      customEventBus,
+    }),
+    new OutboxConsumer(shop, 'Mail', defineRepeatable('Mail'), { ...propsFor(shop, 'Mail'), eventBus }),
+    new OutboxConsumer(shop, 'Audit', defineRepeatable('Audit'), { ...propsFor(shop, 'Audit'), eventBus }),
   ]
   const handler = addFunction(depot, 'AuditHandler')
-  consumers.push(outbox.addConsumer('Audit', { events: ['ThingHappened'], handler, scope: depot }))
+  consumers.push(outbox.addConsumer(defineRepeatable('Audit'), { handler, scope: depot }))
   const eventPattern = { source: ['shop', 'post'], detailType: ['ThingHappened'] }
   new Rule(depot, 'Old', { eventBus, eventPattern, targets: [new LambdaFunction(handler)] })
   const grant = (id: string) => {

@@ -25,16 +25,15 @@ import { addFunction, signIn } from '../../set-up.js'
 
 const { cloud } = await setUpCliCloud({}, (shop, outbox) => {
   const stack = (name: string): Stack => new Stack(shop.node.root, name)
-  const add = (owner: TransactionalOutbox, name: string, scope: Stack, environment: string = '') =>
+  const add = (owner: TransactionalOutbox, name: string, scope: Stack) =>
     owner.addConsumer(defineConsumer(name, { events: [orderPaid], effects: 'transaction' }), {
-      handler: addFunction(scope, `${name}Handler`).addEnvironment('SETTINGS', environment),
+      handler: addFunction(scope, `${name}Handler`),
       filter: { data: { cents: [{ numeric: ['>', 5] }, 1] } },
       scope,
     })
   const cut = add(outbox, 'Cut', shop)
   add(outbox, 'Edited', stack('Far'))
-  // Its function has no room for the handled types.
-  add(outbox, 'Full', new NestedStack(stack('Parent'), 'Child'), 'x'.repeat(2_000))
+  add(outbox, 'Nested', new NestedStack(stack('Parent'), 'Child'))
   new Rule(stack('Rules'), 'More', {
     eventBus: outbox.eventBus,
     eventPattern: { detailType: [orderCancelled.type] },
@@ -78,7 +77,7 @@ it("adds the app's own rule from a third stack", async () => {
   expect(await debts('OrderCancelled', 6)).toEqual({
     Cut: 'no-handler',
     Edited: 'unwanted',
-    Full: 'unwanted',
+    Nested: 'unwanted',
   })
 })
 
@@ -86,23 +85,23 @@ it("takes a filter's numbers from the live rule, because the stack's events have
   const { debts, cloudFormation } = await setUp('Shop')
   const { StackEvents = [] } = await cloudFormation.send(new DescribeStackEventsCommand({ StackName: 'Far' }))
   expect(StackEvents.map((event) => event.ResourceProperties).join()).toContain('[{"numeric":[">","5"]},"1"]')
-  expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
+  expect(await debts('OrderPaid', 1)).toEqual({ Cut: 'expected', Edited: 'expected', Nested: 'expected' })
 })
 
 it('names the grant for what it may not read, and reports no stack twice', async () => {
   const { read } = await setUp('Shop', 'Roles/Operator')
   const { subscriptions, unread } = await read()
   expect(subscriptions).toMatchObject([{ name: 'Cut' }])
-  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Full', 'stack Parent'])
+  expect(unread.map(({ name }) => name)).toEqual(['Edited', 'Nested', 'stack Parent'])
   expect(unread[0]?.error.message).toMatch(/DescribeStackEvents.*grantOnCall/)
 })
 
 it('finds one consumer by its name and its stack', async () => {
   const { read } = await setUp('Shop')
-  expect((await read({ consumer: 'Full', consumerStack: 'Parent' })).subscriptions).toMatchObject([
-    { name: 'Full' },
+  expect((await read({ consumer: 'Nested', consumerStack: 'Parent' })).subscriptions).toMatchObject([
+    { name: 'Nested' },
   ])
-  await expect(read({ consumer: 'Full', consumerStack: 'Far' })).rejects.toThrow('Found: Edited')
+  await expect(read({ consumer: 'Nested', consumerStack: 'Far' })).rejects.toThrow('Found: Edited')
 })
 
 async function patternFindings(): Promise<Finding[]> {
@@ -126,7 +125,7 @@ it('lets doctor warn only about the function that was updated without its rule',
 it('knows what was deployed after a rule was edited or deleted', async () => {
   const { events, debts } = await setUp('Shop')
   const EventBusName = cloud.physicalId('Shop/Outbox/EventBus')
-  for (const consumer of ['Shop/Cut', 'Parent/Child/Full']) {
+  for (const consumer of ['Shop/Cut', 'Parent/Child/Nested']) {
     const [, Name] = cloud.physicalId(`${consumer}/Rule`).split('|')
     await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
     await events.send(new DeleteRuleCommand({ EventBusName, Name }))
@@ -135,7 +134,7 @@ it('knows what was deployed after a rule was edited or deleted', async () => {
   const { Description } = await events.send(new DescribeRuleCommand(edited))
   await events.send(new PutRuleCommand({ ...edited, Description, EventPattern: '{"source":["typo"]}' }))
 
-  expect(await debts('OrderPaid', 6)).toEqual({ Cut: 'expected', Edited: 'expected', Full: 'expected' })
+  expect(await debts('OrderPaid', 6)).toEqual({ Cut: 'expected', Edited: 'expected', Nested: 'expected' })
   expect(await patternFindings()).toMatchObject([
     { isWarning: true, mend: expect.stringMatching(/cdk drift Far.*verify --resend/) },
   ])
@@ -144,5 +143,5 @@ it('knows what was deployed after a rule was edited or deleted', async () => {
 it('lists the same consumers in `status`', async () => {
   await signIn(cloud)
   const { consumers } = JSON.parse((await runInShop(cloud, ['status', '--json'])).out)
-  expect(consumers).toMatchObject([{ name: 'Cut' }, { name: 'Edited' }, { name: 'Full' }])
+  expect(consumers).toMatchObject([{ name: 'Cut' }, { name: 'Edited' }, { name: 'Nested' }])
 })
