@@ -255,7 +255,7 @@ export abstract class ConsumerMetrics extends Construct {
   abstract readonly queue: Queue
   /**
    * Messages that failed on every try. In the SQS console, "Start DLQ redrive" sends them back to the queue. For
-   * messages that `hold` or `retry` put here, choose the queue as a custom destination.
+   * messages that the consumer itself put here, choose the queue as a custom destination.
    */
   abstract readonly deadLetterQueue: Queue
   /** Events that EventBridge could not put into the queue, with the reason in the message attributes. */

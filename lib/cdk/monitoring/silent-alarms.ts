@@ -10,11 +10,11 @@ import { addNotes, addWarnings } from '../synth/validation.js'
 
 const ID = 'alarmsNotifyNobody'
 
-const appsWithPromise = new WeakSet<IConstruct>()
+const appsWithConsumer = new WeakSet<IConstruct>()
 
-/** For a consumer whose guarantee includes its alarms. */
+/** Makes silent alarms a warning in the consumer's app, because a consumer's guarantee includes its alarms. */
 export function promiseAlarms(consumer: IConstruct): void {
-  appsWithPromise.add(consumer.node.root)
+  appsWithConsumer.add(consumer.node.root)
 }
 
 interface WatchedAlarms {
@@ -27,8 +27,7 @@ interface WatchedAlarms {
 /**
  * Reports the dead-letter alarms that notify nobody. They carry the guarantee, and the other alarms are the app's choice.
  *
- * It is a warning if any consumer of the app promises alarms. Otherwise it is a note, because a warning would fail
- * `cdk synth --strict` for apps that passed before.
+ * It is a warning if the app has a consumer. Otherwise it is a note, which does not fail `cdk synth --strict`.
  */
 export function reportSilentAlarms(construct: IConstruct, watched: () => WatchedAlarms): void {
   construct.node.addValidation({
@@ -39,7 +38,7 @@ export function reportSilentAlarms(construct: IConstruct, watched: () => Watched
         .map(({ owner }) => owner)
       if (silent.length === 0) return []
       const text = `The dead-letter alarms of ${silent.join(', ')} notify nobody, because none has an enabled action. Events could become dead letters unnoticed. Pass an SNS topic that you subscribe to: \`${fix}\`. If you watch the alarms in another way, acknowledge this.`
-      if (appsWithPromise.has(construct.node.root)) addWarnings(construct, [{ id: ID, text }])
+      if (appsWithConsumer.has(construct.node.root)) addWarnings(construct, [{ id: ID, text }])
       else addNotes(construct, [{ id: ID, text }])
       return []
     },
