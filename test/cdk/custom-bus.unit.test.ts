@@ -2,20 +2,24 @@ import { Duration } from 'aws-cdk-lib'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Key } from 'aws-cdk-lib/aws-kms'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { messageOf, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import { orderPaid } from '../support/events.js'
 
 describe('a migration', () => {
   function setUpStep(props: TransactionalOutboxProps) {
     const { stack, outbox, template } = setUpOutboxStack(props)
-    outbox.addConsumer('Plain', { events: ['OrderPaid'], handler: handlerFunction(stack, 'One') })
-    outbox.addConsumer('Ordered', {
-      events: ['OrderPaid'],
-      handler: handlerFunction(stack, 'Two'),
-      fifo: true,
-    })
+    for (const [name, fifo] of [
+      ['Plain', false],
+      ['Ordered', true],
+    ] as const)
+      outbox.addConsumer(defineConsumer(name, { events: [orderPaid], effects: 'repeatable' }), {
+        handler: handlerFunction(stack, name),
+        fifo,
+      })
     const synthesised = template()
     const resources: Record<string, unknown> = synthesised.toJSON()['Resources']
     return { outbox, template: synthesised, resources }

@@ -5,6 +5,7 @@ import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { audit, shipping } from '../support/cdk/defined-consumer.js'
 import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 import { consumerErrors, expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
@@ -21,7 +22,7 @@ const outbox = new TransactionalOutbox(stack, 'Outbox', {
   eventArchive: {},
 })
 const handler = handlerFunction(stack)
-const consumer = outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler, inbox: true })
+const consumer = outbox.addConsumer(shipping, { handler })
 const template = Template.fromStack(stack)
 
 describe('`encryptionKey`', () => {
@@ -87,10 +88,13 @@ it("a consumer uses the outbox's key only in the same stack", () => {
   const producer = new TransactionalOutbox(shop, 'Outbox', { encryptionKey: new Key(shop, 'Key') })
   const other = new Stack(app, 'Other', { env: { region: 'eu-west-1' } })
   const fn = (id: string) => handlerFunction(other, id)
-  const common = { scope: other, events: ['OrderPaid'] }
-  const plain = producer.addConsumer('Plain', { ...common, handler: fn('PlainHandler') })
+  const plain = producer.addConsumer(audit, { scope: other, handler: fn('PlainHandler') })
   const own = new Key(other, 'Key')
-  const keyed = producer.addConsumer('Keyed', { ...common, handler: fn('KeyedHandler'), encryptionKey: own })
+  const keyed = producer.addConsumer(shipping, {
+    scope: other,
+    handler: fn('KeyedHandler'),
+    encryptionKey: own,
+  })
   expect(plain.queue.encryptionMasterKey).toBeUndefined()
   expect(keyed.queue.encryptionMasterKey).toBe(own)
   expect(JSON.stringify(Template.fromStack(other).toJSON())).not.toContain('Fn::ImportValue')

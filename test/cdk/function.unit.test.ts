@@ -4,11 +4,8 @@ import { CfnFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { CfnLogGroup, LogGroup, LogGroupClass } from 'aws-cdk-lib/aws-logs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import {
-  handlerFunction,
-  setUpConsumerStack,
-  setUpOlderConsumerStack,
-} from '../support/cdk/consumer-stack.js'
+import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { audit, shipping } from '../support/cdk/defined-consumer.js'
 import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
 import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
@@ -61,15 +58,15 @@ it('the relay and the sweeper can have a 30-minute timeout with the default leas
 })
 
 it.each([
-  [3_500, []],
+  [3_000, []],
   [4_000, [expect.stringMatching(/about 4\d{3} bytes.*variablesSize/)]],
 ])(
-  'a writer and an older consumer with %i bytes of their own variables are measured with ours',
+  'a writer and a consumer with %i bytes of their own variables are measured with ours',
   (bytes, warnings) => {
     const environment = { OWN: 'x'.repeat(bytes) }
     const writing = setUpOutboxStack()
     writing.outbox.grantWrite(handlerFunction(writing.stack, 'Writer', { environment }))
-    const consuming = setUpOlderConsumerStack((stack) => ({
+    const consuming = setUpConsumerStack((stack) => ({
       handler: handlerFunction(stack, 'Handler', { environment }),
     }))
     expect(warningsOf(writing.stack)).toEqual(warnings)
@@ -148,8 +145,8 @@ it.each([
   const { stack, outbox } = setUpOutboxStack()
   const both = handlerFunction(stack, 'Both', { runtime })
   outbox.grantWrite(both)
-  outbox.addConsumer('Billing', { handler: both, allEvents: true })
-  outbox.addConsumer('Mail', { handler: handlerFunction(stack, 'Consumer', { runtime }), allEvents: true })
+  outbox.addConsumer(shipping, { handler: both })
+  outbox.addConsumer(audit, { handler: handlerFunction(stack, 'Consumer', { runtime }) })
   outbox.grantReadWrite(handlerFunction(stack, 'Writer', { runtime }).addAlias('live'))
   const paths = warningsOf(stack).flatMap(
     (text) =>

@@ -1,7 +1,7 @@
 import type { Stack } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { expect } from 'vitest'
-import { setUpConsumerStack, setUpOlderConsumerStack } from '../support/cdk/consumer-stack.js'
+import { setUpConsumerStack } from '../support/cdk/consumer-stack.js'
 import { messageOf, setUpOutboxStack } from '../support/cdk/outbox-stack.js'
 
 /** Returns the errors that the outbox's constructor reports for these props. */
@@ -17,11 +17,6 @@ export function monitoringErrors(...args: Parameters<typeof setUpOutboxStack>): 
 /** Returns the errors that the consumer's constructor reports for these props. */
 export function consumerErrors(...args: Parameters<typeof setUpConsumerStack>): string[] {
   return errorsOf("OutboxConsumer at 'Shop/Outbox/Shipping'", () => setUpConsumerStack(...args))
-}
-
-/** Returns the errors that the consumer's constructor reports for these props of the older form. */
-export function olderConsumerErrors(...args: Parameters<typeof setUpOlderConsumerStack>): string[] {
-  return errorsOf("OutboxConsumer at 'Shop/Outbox/Shipping'", () => setUpOlderConsumerStack(...args))
 }
 
 function errorsOf(construct: string, build: () => unknown): string[] {

@@ -8,6 +8,7 @@ import type { CfnQueue } from 'aws-cdk-lib/aws-sqs'
 import { OUTBOX_INDEX, OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction, ORDERED, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
+import { shipping } from '../support/cdk/defined-consumer.js'
 import { override, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 
 const defaultTemplate = setUpOutboxStack().template()
@@ -64,12 +65,15 @@ describe('changing a props object after using it', () => {
 
   it('does not change the consumer', () => {
     const { stack, outbox, template } = setUpOutboxStack()
-    const props = { outbox, events: ['OrderPaid'], handler: handlerFunction(stack), maxReceiveCount: 3 }
-    new OutboxConsumer(stack, 'Shipping', props)
-    props.maxReceiveCount = 9
+    const retry = { giveUpAfter: Duration.hours(6) }
+    const props = { outbox, handler: handlerFunction(stack), retry, visibilityTimeout: Duration.minutes(5) }
+    new OutboxConsumer(stack, 'Shipping', shipping, props)
+    props.visibilityTimeout = Duration.minutes(9)
+    retry.giveUpAfter = Duration.hours(1)
     expect(resource(template(), 'AWS::SQS::Queue', 'ShippingQueue').Properties).toMatchObject({
-      RedrivePolicy: { maxReceiveCount: 3 },
+      VisibilityTimeout: 300,
     })
+    expect(variables(template(), 'Handler')).toMatchObject({ OUTBOX_RETRY_GIVE_UP_SECONDS: '21600' })
   })
 
   it("does not change the consumer's `hold`", () => {

@@ -147,10 +147,9 @@ it("follows a renamed role, and deploys a consumer's stack after it even without
   }))
   const team = new Stack(stack.node.root, 'Team')
   const eventBus = EventBus.fromEventBusName(team, 'Bus', 'orders')
-  new OutboxConsumer(team, 'Mail', {
+  new OutboxConsumer(team, 'Mail', defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }), {
     eventBus,
     source: 'shop',
-    events: ['Paid'],
     handler: handlerFunction(team, 'Function'),
   })
   override(outbox.node.findChild('VerifierRole'), 'RoleName', 'company-verifier')

@@ -5,9 +5,11 @@ import { EventBus } from 'aws-cdk-lib/aws-events'
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
+import { defineConsumer } from 'serverless-outbox'
 import { OUTBOX_INDEX, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { OrdersStack } from '../../examples/orders/orders-stack.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { orderCancelled, orderPaid } from '../support/events.js'
 
 /** Typical apps with one stack each. Every one of them must pass the checks in this folder. */
 export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
@@ -16,7 +18,7 @@ export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'a customer managed key': customerManagedKey,
   'a VPC': inVpc,
   'consumers of every kind': consumers,
-  'a consumer with retry': retrying,
+  'a consumer with its own key': consumerWithKey,
   'a compact outbox': compact,
   'a TableV2 of the app': tableV2OfTheApp,
   'a Table of the app': tableOfTheApp,
@@ -27,6 +29,9 @@ export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'a migration to an imported custom bus': migration,
   'the example': example,
 }
+
+/** A consumer of `OrderPaid` that needs no inbox. */
+const repeatable = (name: string) => defineConsumer(name, { events: [orderPaid], effects: 'repeatable' })
 
 function defaults(): Stack {
   const stack = new Stack(new App(), 'Shop')
@@ -74,10 +79,8 @@ function importedVpc(stack: Stack): IVpc {
 
 function inVpc(): Stack {
   const stack = new Stack(new App(), 'Shop')
-  new TransactionalOutbox(stack, 'Outbox', { vpc: importedVpc(stack) }).addConsumer('Mail', {
-    events: ['OrderPaid'],
+  new TransactionalOutbox(stack, 'Outbox', { vpc: importedVpc(stack) }).addConsumer(repeatable('Mail'), {
     handler: handlerFunction(stack),
-    retry: true,
   })
   return stack
 }
@@ -89,35 +92,32 @@ function consumers(): Stack {
 }
 
 function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
-  outbox.addConsumer('Plain', { events: ['OrderPaid'], handler: handlerFunction(stack, 'PlainHandler') })
-  outbox.addConsumer('Remembering', {
-    events: ['OrderPaid', 'OrderCancelled'],
-    handler: handlerFunction(stack, 'RememberingHandler'),
-    inbox: true,
-    replays: true,
-    maxConcurrency: 5,
-    batchSize: 50,
-    maxBatchingWindow: Duration.seconds(5),
-  })
-  outbox.addConsumer('Outside', {
-    events: ['OrderPaid'],
+  outbox.addConsumer(repeatable('Plain'), { handler: handlerFunction(stack, 'PlainHandler') })
+  outbox.addConsumer(
+    defineConsumer('Remembering', { events: [orderPaid, orderCancelled], effects: 'transaction' }),
+    {
+      handler: handlerFunction(stack, 'RememberingHandler'),
+      replays: true,
+      maxConcurrency: 5,
+      batchSize: 50,
+      maxBatchingWindow: Duration.seconds(5),
+    },
+  )
+  outbox.addConsumer(defineConsumer('Outside', { events: [orderPaid], effects: 'outside' }), {
     handler: handlerFunction(stack, 'OutsideHandler'),
-    inbox: { effects: 'outside' },
   })
-  outbox.addConsumer('Fifo', {
-    allEventsOf: 'Order',
+  outbox.addConsumer(defineConsumer('Fifo', { allEventsOf: 'Order', effects: 'transaction' }), {
     handler: handlerFunction(stack, 'FifoHandler'),
     fifo: true,
-    inbox: true,
   })
-  outbox.addConsumer('Holding', {
-    allEventsOf: 'Order',
-    handler: handlerFunction(stack, 'HoldingHandler'),
-    inbox: true,
-    hold: { deadline: Duration.minutes(5) },
-  })
-  outbox.addConsumer('Filtering', {
-    events: ['OrderPaid'],
+  outbox.addConsumer(
+    defineConsumer('Holding', { events: [orderPaid], effects: 'transaction', order: 'fromFirst' }),
+    {
+      handler: handlerFunction(stack, 'HoldingHandler'),
+      hold: { deadline: Duration.minutes(5) },
+    },
+  )
+  outbox.addConsumer(repeatable('Filtering'), {
     handler: handlerFunction(stack, 'FilteringHandler'),
     filter: {
       metadata: { aggregateVersion: [{ numeric: ['>', 1] }] },
@@ -127,10 +127,10 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
   })
 }
 
-function retrying(): Stack {
+function consumerWithKey(): Stack {
   const stack = new Stack(new App(), 'Shop')
-  new TransactionalOutbox(stack, 'Outbox', { source: 'orders' }).addConsumer('Audit', {
-    allEvents: true,
+  const audit = defineConsumer('Audit', { allEvents: true, effects: 'repeatable' })
+  new TransactionalOutbox(stack, 'Outbox', { source: 'orders' }).addConsumer(audit, {
     handler: handlerFunction(stack),
     retry: { keepDeadLettersFor: Duration.days(90) },
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
@@ -146,8 +146,7 @@ function compact(): Stack {
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
   })
   for (let place = 0; place < 2; place += 1)
-    outbox.addConsumer(`Audit${place}`, {
-      allEvents: true,
+    outbox.addConsumer(defineConsumer(`Audit${place}`, { allEvents: true, effects: 'repeatable' }), {
       handler: handlerFunction(stack, `Handler${place}`),
       retry: { keepDeadLettersFor: Duration.days(90) },
     })
@@ -183,8 +182,7 @@ function tableOfTheApp(): Stack {
   const outbox = new TransactionalOutbox(stack, 'Outbox', { table, eventBus: new EventBus(stack, 'Events') })
   outbox.guardTable()
   outbox.guardEventBus()
-  outbox.addConsumer('Shipping', {
-    events: ['OrderPaid'],
+  outbox.addConsumer(defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' }), {
     handler: handlerFunction(stack),
     inbox: { table },
   })
@@ -203,7 +201,7 @@ function importedTableAndBus(): Stack {
     monitoring: false,
   })
   outbox.grantWrite(handlerFunction(stack, 'Writer'))
-  outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack) })
+  outbox.addConsumer(repeatable('Shipping'), { handler: handlerFunction(stack) })
   return stack
 }
 
@@ -228,9 +226,8 @@ function customBus(): Stack {
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
     monitoring: { dashboard: true },
   })
-  outbox.addConsumer('Fifo', { events: ['OrderPaid'], handler: handlerFunction(stack), fifo: true })
-  outbox.addConsumer('Late', {
-    allEventsOf: 'Order',
+  outbox.addConsumer(repeatable('Fifo'), { handler: handlerFunction(stack), fifo: true })
+  outbox.addConsumer(defineConsumer('Late', { allEventsOf: 'Order', effects: 'repeatable' }), {
     handler: handlerFunction(stack, 'LateHandler'),
     startFrom: 'earliest',
   })
@@ -246,7 +243,7 @@ function migration(): Stack {
     migration: 'publish',
     monitoring: { dashboard: true },
   })
-  outbox.addConsumer('Fifo', { events: ['OrderPaid'], handler: handlerFunction(stack), fifo: true })
+  outbox.addConsumer(repeatable('Fifo'), { handler: handlerFunction(stack), fifo: true })
   return stack
 }
 

@@ -3,6 +3,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
+import { shipping } from '../support/cdk/defined-consumer.js'
 import { synthesise } from './cloudformation/deployed-template.js'
 
 const IS_NAME = /^(\w*Name|StatementId)$/
@@ -19,7 +20,7 @@ function namesOf(stackName: string): readonly string[] {
     eventArchive: {},
     monitoring: { topic: new Topic(stack, 'Bell'), dashboard: true },
   })
-  outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack), inbox: true })
+  outbox.addConsumer(shipping, { handler: handlerFunction(stack) })
   return [...synthesise(stack).template.resources.values()].flatMap(({ Type, Properties }) =>
     Object.entries(Properties).flatMap(([name, value]) =>
       IS_NAME.test(name) && !NEED_NOT_BE_UNIQUE.test(name) && typeof value === 'string'

@@ -2,10 +2,11 @@ import { App, Stack, Tags } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Key } from 'aws-cdk-lib/aws-kms'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
-
+import { orderPaid } from '../support/events.js'
 import { asTemplate } from './cloudformation/deployed-template.js'
 import { database, unsettableProperties } from './cloudformation/schemas.js'
 
@@ -28,7 +29,10 @@ function resources(tag: (app: App) => void) {
     ['Standard', false],
     ['Fifo', true],
   ] as const)
-    outbox.addConsumer(id, { events: ['OrderPaid'], handler: handlerFunction(stack, id), fifo, inbox: true })
+    outbox.addConsumer(defineConsumer(id, { events: [orderPaid], effects: 'transaction' }), {
+      handler: handlerFunction(stack, id),
+      fifo,
+    })
   tag(app)
   const all = Template.fromStack(stack).toJSON()['Resources']
   return Object.entries<{ Type: string; Properties: Record<string, unknown> }>(all).filter(([id]) =>

@@ -20,10 +20,7 @@ import {
 const sections = readRunbook()
 const template = setUpMonitoredStack(
   (stack) => ({ archive: true, verify: { hourly: true }, encryptionKey: new Key(stack, 'Key') }),
-  {
-    env: { region: 'eu-west-1' },
-  },
-  true,
+  { env: { region: 'eu-west-1' } },
 ).template()
 const resources: Readonly<Record<string, { readonly Type: string; readonly DeletionPolicy?: string }>> =
   template.toJSON()['Resources']

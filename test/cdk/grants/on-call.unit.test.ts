@@ -156,10 +156,9 @@ it('covers a consumer that knows only the bus and the source, but none of anothe
   const team = stack('Team')
   const origins = { Ours: ['orders', 'shop'], Source: ['orders', 'other'], Bus: ['other', 'shop'] } as const
   for (const [id, [bus, source]] of Object.entries(origins))
-    new OutboxConsumer(team, id, {
+    new OutboxConsumer(team, id, defineConsumer(id, { events: [orderPaid], effects: 'repeatable' }), {
       eventBus: EventBus.fromEventBusName(team, `${id}Bus`, bus),
       source,
-      events: ['Paid'],
       handler: handlerFunction(team, `${id}Function`),
     })
   expect(rightsOf(team).filter((right) => right.startsWith('sqs:SendMessage'))).toEqual([

@@ -11,6 +11,7 @@ import {
 } from 'aws-cdk-lib/aws-iam'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { audit } from '../../support/cdk/defined-consumer.js'
 import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 describe('grantOperate', () => {
@@ -53,7 +54,7 @@ it("grantReplay lets an operator read both a handler's alias and its function", 
   const fn = handlerFunction(stack)
   const handler = fn.addAlias('live')
   const role = new Role(stack, 'Operator', { assumedBy: new AccountRootPrincipal() })
-  outbox.addConsumer('Mail', { events: ['OrderPlaced'], handler }).grantReplay(role)
+  outbox.addConsumer(audit, { handler }).grantReplay(role)
 
   const { PolicyDocument } = resource(template(), 'AWS::IAM::Policy', 'Operator').Properties
   expect(PolicyDocument).toMatchObject({

@@ -1,16 +1,20 @@
 import { runSimulation } from '@cloud-copilot/iam-simulate'
 import { Mixins, RemovalPolicies, RemovalPolicy } from 'aws-cdk-lib'
 import { Bucket, mixins } from 'aws-cdk-lib/aws-s3'
+import { defineConsumer } from 'serverless-outbox'
 import { expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { orderPaid } from '../../support/events.js'
 
 const ACCOUNT = '111122223333'
 const CLEANER = 'CustomS3AutoDeleteObjectsCustomResourceProviderRole'
 
 /** The steps of docs/pipelines.md#preview-stacks. */
 const { stack, outbox, template: synthesise } = setUpOutboxStack({ archive: true })
-outbox.addConsumer('Mail', { events: ['OrderPaid'], handler: handlerFunction(stack), retry: true })
+outbox.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }), {
+  handler: handlerFunction(stack),
+})
 RemovalPolicies.of(stack).destroy()
 Mixins.of(stack).apply(new mixins.BucketAutoDeleteObjects())
 const template = synthesise()

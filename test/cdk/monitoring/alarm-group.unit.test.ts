@@ -6,7 +6,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { MonitoringProps, OutboxAlarms } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
-import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
+import { audit, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 
 const OF_OUTBOX = [
@@ -30,11 +30,9 @@ const OF_CONSUMER = [
 const ESSENTIAL = [...OF_OUTBOX, ...OF_CONSUMER]
 
 function setUp(props: MonitoringProps = {}) {
-  const setup = setUpMonitoredStack(
-    (stack) => ({ monitoring: { alarms: 'essential', topic: new Topic(stack, 'Topic'), ...props } }),
-    undefined,
-    true,
-  )
+  const setup = setUpMonitoredStack((stack) => ({
+    monitoring: { alarms: 'essential', topic: new Topic(stack, 'Topic'), ...props },
+  }))
   return { ...setup, alarms: setup.outbox.monitoring?.alarms as OutboxAlarms }
 }
 
@@ -79,12 +77,7 @@ describe("`alarms: 'essential'`", () => {
   it("applies to the outbox's consumer in another stack", () => {
     const { stack, outbox } = setUp()
     const other = new Stack(stack.node.root as App, 'Other')
-    outbox.addConsumer('Mail', {
-      scope: other,
-      allEvents: true,
-      retry: true,
-      handler: handlerFunction(other),
-    })
+    outbox.addConsumer(audit, { scope: other, handler: handlerFunction(other) })
     expect(namesIn(other)).toEqual(OF_CONSUMER)
   })
 

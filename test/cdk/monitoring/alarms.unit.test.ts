@@ -5,7 +5,7 @@ import { Topic } from 'aws-cdk-lib/aws-sns'
 import type { MonitoringProps } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { kebabCase } from '../../../lib/cdk/monitoring/make-alarms.js'
-import { HEARTBEAT, METRIC } from '../../../lib/telemetry/names.js'
+import { CONSUMER_METRIC, HEARTBEAT, METRIC } from '../../../lib/telemetry/names.js'
 import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
@@ -77,15 +77,6 @@ describe('the default alarms', () => {
     ['redrives-failed', outboxMetric(METRIC.redriveFailed), 'Sum', 300, [1, 1], 0, 'notBreaching'],
     ['redrives-refused', outboxMetric(METRIC.redriveRefused), 'Sum', 300, [1, 1], 0, 'notBreaching'],
     [
-      'consumer-dead-letters',
-      queueMetric('ShippingDeadLetterQueue'),
-      'Maximum',
-      300,
-      [1, 1],
-      0,
-      'notBreaching',
-    ],
-    [
       'consumer-undelivered',
       queueMetric('ShippingUndeliveredQueue'),
       'Maximum',
@@ -111,6 +102,34 @@ describe('the default alarms', () => {
       })
     },
   )
+
+  it('consumer-dead-letters adds the letters in the bucket to those in the queue', () => {
+    const maximum = (Id: string, Metric: object): object => ({
+      Id,
+      MetricStat: { Metric, Period: 300, Stat: 'Maximum' },
+    })
+    expect(alarms.get('consumer-dead-letters')).toMatchObject({
+      Metrics: [
+        { Expression: 'FILL(queued, 0) + FILL(kept, 0)' },
+        maximum('queued', {
+          Namespace: 'AWS/SQS',
+          MetricName: 'ApproximateNumberOfMessagesVisible',
+          Dimensions: [{ Name: 'QueueName', Value: queueName('OutboxShippingDeadLetterQueue') }],
+        }),
+        maximum('kept', {
+          Namespace: 'ServerlessOutbox',
+          MetricName: CONSUMER_METRIC.kept,
+          Dimensions: [{ Name: 'service', Value: queueName('OutboxShippingQueue') }],
+        }),
+      ],
+      // The keeper reports every three periods, and two more allow for a late run.
+      DatapointsToAlarm: 1,
+      EvaluationPeriods: 5,
+      ComparisonOperator: 'GreaterThanThreshold',
+      Threshold: 0,
+      TreatMissingData: 'notBreaching',
+    })
+  })
 
   it("no-heartbeat counts the heartbeat rule's matches, and treats missing data as a breach", () => {
     const [namespace, metric, dimensions] = heartbeat
@@ -186,7 +205,7 @@ describe('the default alarms', () => {
     const ofConsumer = outbox.monitoring?.monitorConsumer(consumer) ?? {}
     const names = [...Object.keys(ofOutbox), ...Object.keys(ofConsumer)].map(kebabCase)
     expect([...alarms.keys()].sort()).toEqual(names.sort())
-    expect(names).toHaveLength(22 + 4)
+    expect(names).toHaveLength(22 + 7)
   })
 
   it('have no actions, and there is no dashboard', () => {
@@ -200,9 +219,9 @@ describe('the default alarms', () => {
 })
 
 it('every alarm in the ServerlessOutbox namespace watches a metric that the functions emit', () => {
-  const emitted: readonly string[] = Object.values(METRIC)
+  const emitted: readonly string[] = [...Object.values(METRIC), ...Object.values(CONSUMER_METRIC)]
   const watched = [...alarms.values()].filter(({ Namespace }) => Namespace === 'ServerlessOutbox')
-  expect(watched).toHaveLength(12)
+  expect(watched).toHaveLength(12 + 1)
   for (const { MetricName } of watched) expect(emitted).toContain(MetricName)
 })
 

@@ -10,9 +10,9 @@ import { messageOf, resource, setUpOutboxStack, warningsOf } from '../../support
 
 const ALARM = 'AWS::CloudWatch::Alarm'
 
-describe('the alarms of a standalone consumer with a definition', () => {
+describe('the alarms of a standalone consumer', () => {
   /** The alarms of a consumer in a stack of its own, beside an outbox that notifies a topic. */
-  function alarmsOf(form: 'older' | 'outbox' | 'bus' | 'bus and topic', monitorsLater: boolean): object {
+  function alarmsOf(origin: 'outbox' | 'bus' | 'bus and topic', monitorsLater: boolean): object {
     const { stack, outbox } = setUpOutboxStack((stack) => ({
       monitoring: { topic: new Topic(stack, 'Topic'), notifyWhenOk: true },
     }))
@@ -20,26 +20,19 @@ describe('the alarms of a standalone consumer with a definition', () => {
     const handler = handlerFunction(other)
     const bus = { handler, eventBus: outbox.eventBus, source: outbox.source }
     const monitoring = { topic: stack.node.findChild('Topic') as Topic, notifyWhenOk: true }
-    const consumer =
-      form === 'older'
-        ? new OutboxConsumer(other, 'Audit', { handler, outbox, allEvents: true, retry: true })
-        : new OutboxConsumer(
-            other,
-            'Audit',
-            audit,
-            { outbox: { handler, outbox }, bus, 'bus and topic': { ...bus, monitoring } }[form],
-          )
+    const props = { outbox: { handler, outbox }, bus, 'bus and topic': { ...bus, monitoring } }[origin]
+    const consumer = new OutboxConsumer(other, 'Audit', audit, props)
     if (monitorsLater) outbox.monitoring?.monitorConsumer(consumer)
     expect([...warningsOf(stack), ...warningsOf(other)]).toEqual([])
     return Template.fromStack(other).findResources(ALARM)
   }
 
   it('are those of `monitorConsumer`, and a later call neither doubles them nor their actions', () => {
-    const before = alarmsOf('older', true)
-    expect(Object.keys(before)).toHaveLength(7)
-    expect(alarmsOf('outbox', false)).toEqual(before)
-    expect(alarmsOf('bus', true)).toEqual(before)
-    expect(alarmsOf('bus and topic', true)).toEqual(before)
+    const expected = alarmsOf('outbox', false)
+    expect(Object.keys(expected)).toHaveLength(7)
+    expect(alarmsOf('outbox', true)).toEqual(expected)
+    expect(alarmsOf('bus', true)).toEqual(expected)
+    expect(alarmsOf('bus and topic', true)).toEqual(expected)
   })
 
   it('notify its own topic, and may use its key and pass its policy', () => {
@@ -85,9 +78,8 @@ describe('`monitoring: false`', () => {
     expect(warningsOf(stack)).toEqual([expect.stringMatching(/no alarm watches Shipping, so.*:noAlarms\]/)])
   })
 
-  it('on an outbox warns once, of the consumers with a definition that end up without alarms', () => {
+  it('on an outbox warns once, of the consumers that end up without alarms', () => {
     const { stack, outbox } = setUpOutboxStack({ monitoring: false })
-    outbox.addConsumer('Older', { allEvents: true, handler: handlerFunction(stack) })
     const consumers = [audit, shipping, ledger].map((definition) =>
       outbox.addConsumer(definition, { handler: handlerFunction(stack, definition.name) }),
     )

@@ -3,11 +3,7 @@ import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
-import {
-  setUpConsumerStack,
-  setUpOlderConsumerStack,
-  type UntypedProps,
-} from '../../support/cdk/consumer-stack.js'
+import { setUpConsumerStack, type UntypedProps } from '../../support/cdk/consumer-stack.js'
 import { messageOf } from '../../support/cdk/outbox-stack.js'
 
 const { hours } = Duration
@@ -29,8 +25,8 @@ it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
   expect(setUpConsumerStack(props).consumer.pace.backlogAlarmAfter.toHours()).toBe(expected)
 })
 
-it('the older form takes `backlogAlarmAfter` too', () => {
-  const { consumer } = setUpOlderConsumerStack({ backlogAlarmAfter: hours(48) })
+it('`backlogAlarmAfter` can be longer than its default', () => {
+  const { consumer } = setUpConsumerStack({ backlogAlarmAfter: hours(48) })
   expect(consumer.pace.backlogAlarmAfter.toHours()).toBe(48)
 })
 

@@ -4,6 +4,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, METRIC } from '../../../lib/telemetry/names.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { audit } from '../../support/cdk/defined-consumer.js'
 import { setUpMonitoredStack } from '../../support/cdk/monitored-stack.js'
 
 interface Widget {
@@ -42,7 +43,7 @@ const titles = widgets.map(({ properties }) => properties.title)
 describe('the dashboard', () => {
   it("shows the state of all the outbox's alarms at the top", () => {
     expect(widgets[0]).toMatchObject({ type: 'alarm', y: 0, properties: { title: outbox.outboxName } })
-    expect(widgets[0]?.properties.alarms).toHaveLength(20)
+    expect(widgets[0]?.properties.alarms).toHaveLength(21)
   })
 
   it('orders its rows the way events flow', () => {
@@ -104,11 +105,7 @@ describe('the dashboard', () => {
     const shop = new Stack(app, 'Shop')
     const shipping = new Stack(app, 'Shipping')
     const shared = new TransactionalOutbox(shop, 'Outbox', { monitoring: { dashboard: true } })
-    shared.addConsumer('Shipping', {
-      scope: shipping,
-      allEventsOf: 'Order',
-      handler: handlerFunction(shipping),
-    })
+    shared.addConsumer(audit, { scope: shipping, handler: handlerFunction(shipping) })
     const rows = widgetsOf(Template.fromStack(shop)).filter(({ properties }) =>
       properties.title.startsWith('Consumers'),
     )

@@ -3,11 +3,12 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import type { FunctionProps } from 'aws-cdk-lib/aws-lambda'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { Alarms } from '../../../cli/commands/shared/aws/alarms.js'
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
-import { setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
+import { audit, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf, descriptionText } from '../../support/cdk/monitored-stack.js'
 
 /** `Template` also fails on a circular dependency. */
@@ -72,8 +73,7 @@ describe("a consumer alarm's log", () => {
     const stack = new Stack(new App(), 'S'.repeat(128))
     const [outbox] = ['A', 'B'].map((id) => new TransactionalOutbox(stack, id))
     const logGroup = LogGroup.fromLogGroupName(stack, 'Logs', 'l'.repeat(512))
-    outbox?.addConsumer('C'.repeat(64), {
-      allEvents: true,
+    outbox?.addConsumer(defineConsumer('C'.repeat(64), { allEvents: true, effects: 'repeatable' }), {
       handler: handlerFunction(stack, 'Handler', { logGroup }),
     })
     expect(descriptionOf(stack)).toMatch(/^[^`]+`npx outbox list [^`]+`\. docs\S+$/)
@@ -87,9 +87,9 @@ describe("a consumer alarm's command", () => {
     const [shop, other] = [new Stack(app, 'Shop', { stackName: 'shop-prod' }), new Stack(app, 'Other')]
     new TransactionalOutbox(shop, 'First')
     const outbox = new TransactionalOutbox(new NestedStack(shop, 'Nested'), 'Second')
-    outbox.addConsumer('Mail', { scope: other, allEvents: true, handler: handlerFunction(other) })
+    outbox.addConsumer(audit, { scope: other, handler: handlerFunction(other) })
     expect(descriptionOf(other)).toContain(
-      `Run \`npx outbox list --status dead --consumer Mail --stack shop-prod --outbox ${outbox.outboxName}\`.`,
+      `Run \`npx outbox list --status dead --consumer Audit --stack shop-prod --outbox ${outbox.outboxName}\`.`,
     )
   })
 

@@ -3,6 +3,7 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { alarmsOf } from '../../support/cdk/monitored-stack.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
@@ -21,49 +22,53 @@ describe('the alarms of a consumer', () => {
   it("are in the consumer's stack, and need no exports", () => {
     const app = new App()
     const shop = new Stack(app, 'Shop')
-    const shipping = new Stack(app, 'Shipping')
+    const team = new Stack(app, 'Shipping')
     const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: { dashboard: true } })
-    outbox.addConsumer('Shipping', {
-      scope: shipping,
-      allEventsOf: 'Order',
-      handler: handlerFunction(shipping),
-    })
+    outbox.addConsumer(shipping, { scope: team, handler: handlerFunction(team) })
     Template.fromStack(shop).resourceCountIs(ALARM, OUTBOX_ALARMS)
-    const template = Template.fromStack(shipping)
+    const template = Template.fromStack(team)
     expect(
       Object.values(template.findResources(ALARM))
         .map(({ Properties }) => Properties.AlarmName)
         .sort(),
-    ).toEqual([
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-dead-letters$/),
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-new-dead-letters$/),
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-stalled$/),
-      expect.stringMatching(/^Shipping-[0-9A-F]{8}-consumer-undelivered$/),
-    ])
+    ).toEqual(
+      [
+        'consumer-crashing',
+        'consumer-dead-letters',
+        'consumer-failing',
+        'consumer-new-dead-letters',
+        'consumer-stalled',
+        'consumer-undelivered',
+        'keeper-failing',
+      ].map((name) => expect.stringMatching(`^Shipping-[0-9A-F]{8}-${name}$`)),
+    )
     expect(shop.dependencies).toEqual([])
     expect(JSON.stringify([template.toJSON(), Template.fromStack(shop).toJSON()])).not.toContain(
       'Fn::ImportValue',
     )
   })
 
-  it('are created once by monitorConsumer, for a consumer that addConsumer did not create', () => {
+  it('are returned by `monitorConsumer`, which creates none twice', () => {
     const { outbox, stack, template } = setUpOutboxStack()
     const handler = handlerFunction(stack)
-    const consumer = new OutboxConsumer(stack, 'Shipping', { outbox, allEventsOf: 'Order', handler })
+    const consumer = new OutboxConsumer(stack, 'Shipping', shipping, { outbox, handler })
     const alarms = outbox.monitoring?.monitorConsumer(consumer)
     expect(Object.keys(alarms ?? {})).toEqual([
       'consumerDeadLetters',
       'consumerUndelivered',
       'consumerStalled',
       'consumerNewDeadLetters',
+      'consumerFailing',
+      'consumerCrashing',
+      'keeperFailing',
     ])
     expect(outbox.monitoring?.monitorConsumer(consumer)).toBe(alarms)
-    template().resourceCountIs(ALARM, OUTBOX_ALARMS + 4)
+    template().resourceCountIs(ALARM, OUTBOX_ALARMS + 7)
   })
 
   it('are left out with `monitoring: false`', () => {
     const { outbox, stack, template } = setUpOutboxStack({ monitoring: false })
-    outbox.addConsumer('Shipping', { allEventsOf: 'Order', handler: handlerFunction(stack) })
+    outbox.addConsumer(shipping, { handler: handlerFunction(stack) })
     expect([...alarmsOf(template()).keys()]).toEqual([])
   })
 })

@@ -2,22 +2,19 @@ import { Dashboard, GraphWidget } from 'aws-cdk-lib/aws-cloudwatch'
 import { describe, expect, it } from 'vitest'
 import { alarmHistory } from '../../support/cdk/alarm-history.js'
 import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { audit, shipping } from '../../support/cdk/defined-consumer.js'
 import type { AlarmProperties } from '../../support/cdk/monitored-stack.js'
 import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 it("one graph can show several consumers' crashes", () => {
   const { stack, outbox, template } = setUpOutboxStack()
-  const left = ['Books', 'Mail'].flatMap((name) => {
-    const consumer = outbox.addConsumer(name, {
-      allEvents: true,
-      retry: true,
-      handler: handlerFunction(stack, name),
-    })
-    return outbox.monitoring?.monitorConsumer(consumer).consumerCrashing?.metric ?? []
+  const left = [audit, shipping].flatMap((definition) => {
+    const consumer = outbox.addConsumer(definition, { handler: handlerFunction(stack, definition.name) })
+    return outbox.monitoring?.monitorConsumer(consumer).consumerCrashing.metric ?? []
   })
   new Dashboard(stack, 'Board').addWidgets(new GraphWidget({ left }))
   expect(JSON.stringify(resource(template(), 'AWS::CloudWatch::Dashboard', 'Board'))).toMatch(
-    /Crashes of Books.*Crashes of Mail/,
+    /Crashes of Audit.*Crashes of Shipping/,
   )
 })
 

@@ -4,7 +4,7 @@ import { type Alarm, AlarmRule, CfnAlarm, CompositeAlarm, type IAlarm } from 'aw
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { OutboxMonitoring } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { handlerFunction, setUpOlderConsumerStack } from '../../support/cdk/consumer-stack.js'
+import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { audit, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
 import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
@@ -19,15 +19,15 @@ function notesOf(stack: Stack): unknown[] {
 }
 
 describe("an outbox's alarms without an action", () => {
-  it('are only a note for an app without a definition', () => {
-    const { stack } = setUpOlderConsumerStack()
+  it('are only a note for an app without a consumer', () => {
+    const { stack } = setUpOutboxStack()
     expect(warningsOf(stack)).toEqual([])
     expect(notesOf(stack)).toEqual([
-      expect.stringContaining('The dead-letter alarms of the outbox, Shipping notify nobody'),
+      expect.stringContaining('The dead-letter alarms of the outbox notify nobody'),
     ])
   })
 
-  it('are one warning with the fix for an app with a definition', () => {
+  it('are one warning with the fix for an app with consumers', () => {
     const { stack, outbox } = setUpOutboxStack()
     for (const definition of [shipping, audit])
       outbox.addConsumer(definition, { handler: handlerFunction(stack, definition.name) })

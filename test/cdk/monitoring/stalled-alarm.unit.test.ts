@@ -15,7 +15,6 @@ import {
   handlerFunction,
   ORDERED,
   setUpConsumerStack,
-  setUpOlderConsumerStack,
 } from '../../support/cdk/consumer-stack.js'
 import { ledger, shipping } from '../../support/cdk/defined-consumer.js'
 import { type AlarmProperties, alarmsOf } from '../../support/cdk/monitored-stack.js'
@@ -62,13 +61,6 @@ const CONSUMERS = {
     setUpConsumerStack((stack) => ({
       handler: handlerFunction(stack, 'Handler', { runtime: Runtime.PYTHON_3_13 }),
     })),
-  older: () => setUpOlderConsumerStack(),
-  'older, rarely checking': () =>
-    setUpOlderConsumerStack({
-      allEventsOf: 'Order',
-      inbox: true,
-      hold: { retryAfter: hours(1), deadline: hours(10) },
-    }),
 } satisfies Record<string, () => ConsumerStackSetup>
 type Kind = keyof typeof CONSUMERS
 
@@ -84,7 +76,6 @@ const NAMES = {
   received: 'NumberOfMessagesReceived',
   deleted: 'NumberOfMessagesDeleted',
   age: 'ApproximateAgeOfOldestMessage',
-  failed: CONSUMER_METRIC.failed,
   retryAge: CONSUMER_METRIC.retryAge,
   gapAge: CONSUMER_METRIC.gapAge,
   disconnected: CONSUMER_METRIC.disconnected,
@@ -139,7 +130,6 @@ const oneIn = (received: number): Scenario => following(BUSY, () => ({ received,
 describe('`consumer-stalled` fires, and stays on', () => {
   it.each<[string, Kind, Scenario, { since: number; value: number }]>([
     ['stopped', 'standard', following(BUSY, stopped), { since: 50, value: 1 }],
-    ['stopped', 'older', following(BUSY, stopped), { since: 50, value: 1 }],
     ['stopped', 'FIFO', following(BUSY, stopped), { since: 50, value: 1 }],
     ['stopped', 'holding', following(BUSY, stopped), { since: 50, value: 1 }],
     [
@@ -149,7 +139,6 @@ describe('`consumer-stalled` fires, and stays on', () => {
       { since: 41, value: 1 },
     ],
     ['throttled or crashing', 'standard', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
-    ['throttled or crashing', 'older', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
     ['throttled or crashing', 'holding', following(BUSY, receivedEvery(3)), { since: 50, value: 1 }],
     ['throttled or crashing', 'FIFO', following(IDLE, receivedEvery(3)), { since: 26, value: 1 }],
     ['throttled or crashing', 'patient', following(IDLE, receivedEvery(90)), { since: 26, value: 1 }],
@@ -173,7 +162,6 @@ describe('`consumer-stalled` fires, and stays on', () => {
       { since: 91, value: 3 },
     ],
     ['stuck behind a gap', 'rarely checking', following(IDLE, gapEvery(60)), { since: 121, value: 3 }],
-    ['stuck behind a gap', 'older, rarely checking', following(IDLE, gapEvery(60)), { since: 121, value: 3 }],
     ['disconnected', 'standard', following(IDLE, disconnected), { since: 30, value: 4 }],
     [
       'disconnected while its queue is inactive',
@@ -196,7 +184,6 @@ describe('`consumer-stalled` never fires', () => {
     ['is idle', 'holding', () => IDLE],
     ['has never had a metric', 'FIFO', () => ({})],
     ['is busy', 'standard', () => ({ ...BUSY, visible: 3, age: 5 })],
-    ['is busy', 'older', () => ({ ...BUSY, visible: 3, age: 5 })],
     ['finishes only one message of each batch', 'standard', oneIn(10)],
     ['finishes only one message of each batch', 'large batches', oneIn(100)],
     ['finishes only one message of each batch', 'own mapping with large batches', oneIn(100)],
@@ -209,7 +196,6 @@ describe('`consumer-stalled` never fires', () => {
       (minute) => ({ ...BUSY, ...(minute % 60 === 0 && { disconnected: 1 }) }),
     ],
     ['works off a nightly backlog', 'standard', following(IDLE, nightly)],
-    ['works off a nightly backlog', 'older', following(IDLE, nightly)],
     ['works off a nightly backlog', 'FIFO', following(IDLE, nightly)],
     [
       'holds an event whose predecessor is at the end of a nightly backlog',
@@ -245,14 +231,6 @@ describe('`consumer-stalled` never fires', () => {
       following(
         IDLE,
         receivedEvery(15, (minute) => ({ retryAge: minute * 60 })),
-      ),
-    ],
-    [
-      'retries an event without `retry`',
-      'older',
-      following(
-        IDLE,
-        receivedEvery(3, () => ({ failed: 1 })),
       ),
     ],
     [

@@ -5,6 +5,7 @@ import { CfnTopic, CfnTopicInlinePolicy, CfnTopicPolicy, Topic, TopicPolicy } fr
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { warningsOf } from '../../support/cdk/outbox-stack.js'
 
 function statementsOf(stack: Stack) {
@@ -83,7 +84,7 @@ describe("a topic with a policy, which replaces SNS's default", () => {
 
   it('gets only one statement for several outboxes and consumers', () => {
     const { shared, topic, stack, outbox } = setUp({ enforceSSL: true })
-    outbox.addConsumer('Shipping', { events: ['OrderPaid'], handler: handlerFunction(stack) })
+    outbox.addConsumer(shipping, { handler: handlerFunction(stack) })
     new TransactionalOutbox(stack, 'Second', { monitoring: { topic } })
     expect(statementsOf(shared)).toHaveLength(2)
   })

@@ -5,6 +5,7 @@ import { type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 describe('validating the topic', () => {
@@ -86,7 +87,7 @@ describe('the topic of a consumer in another stack', () => {
       monitoring: { topic: topic(shop), notifyWhenOk: true },
     })
     const handler = handlerFunction(scope)
-    if (hasConsumer) outbox.addConsumer('Shipping', { scope, allEventsOf: 'Order', handler })
+    if (hasConsumer) outbox.addConsumer(shipping, { scope, handler })
     const outputs = Object.values(Template.fromStack(shop).findOutputs('*'))
     return {
       exported: outputs.flatMap(({ Export }) => Export?.Name ?? []),

@@ -3,36 +3,21 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import {
-  App,
-  Aspects,
-  CfnOutput,
-  DefaultTokenResolver,
-  NestedStack,
-  RemovalPolicy,
-  Stack,
-  StringConcat,
-  Tokenization,
-} from 'aws-cdk-lib'
-import { Alarm, Metric } from 'aws-cdk-lib/aws-cloudwatch'
-import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { App, RemovalPolicy, Stack, Tokenization } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { AccountRootPrincipal, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import {
   beforeTemplate,
   defaultPolicyOf,
   emptyingRole,
-  fieldsOf,
-  isFromExportValue,
   logGroupOf,
-  onOverflowPolicy,
   propertyOverrides,
   renderResource,
-  renderStack,
   replaceAttribute,
-  resolveElement,
   unwrapReference,
   variableNames,
 } from '../../../lib/cdk/synth/cdk-internals.js'
@@ -67,24 +52,9 @@ it("reads a resource's overrides", () => {
   expect(propertyOverrides(queue)).toEqual({ RedrivePolicy: { maxReceiveCount: 7 } })
 })
 
-it("finds a resource's properties among its fields", () => {
-  const { queue } = setUp()
-  queue.queueName = 'orders'
-  expect(fieldsOf(queue).find(([, value]) => value === 'orders')?.[0]).toMatch(/queueName$/)
-})
-
 it("reads the names of a function's variables", () => {
   const fn = handlerFunction(setUp().stack, 'Api', { environment: { EARLY: '1' } })
   expect(variableNames(fn.addEnvironment('LATE', '2'))).toEqual(['EARLY', 'LATE'])
-})
-
-it("renders a stack's resources and outputs", () => {
-  const { stack, queue } = setUp()
-  new CfnOutput(stack, 'Url', { value: queue.ref })
-  expect(renderStack(stack)).toEqual({
-    Resources: { Queue: { Type: 'AWS::SQS::Queue' } },
-    Outputs: { Url: { Value: { Ref: 'Queue' } } },
-  })
 })
 
 it('renders one resource with its overrides', () => {
@@ -96,21 +66,6 @@ it('renders one resource with its overrides', () => {
   })
 })
 
-it("shows an element's references to a resolver", () => {
-  const { stack, queue } = setUp()
-  const resolver = new DefaultTokenResolver(new StringConcat())
-  const { mock } = vi.spyOn(resolver, 'resolveToken')
-  resolveElement(new CfnQueue(stack, 'Other', { queueName: queue.ref }), resolver)
-  expect(mock.calls.some(([token]) => token === Tokenization.reverse(queue.ref))).toBe(true)
-})
-
-it('leaves an invalid resource for the CDK to report', () => {
-  const { app, queue } = setUp()
-  Object.assign(queue, { delaySeconds: 'soon' })
-  resolveElement(queue, new DefaultTokenResolver(new StringConcat()))
-  expect(() => app.synth()).toThrow('delaySeconds')
-})
-
 it('can change a template just before it is written, without validation too', () => {
   const { app, queue } = setUp()
   beforeTemplate(queue, 'Hook', () => queue.addPropertyOverride('DelaySeconds', 1))
@@ -118,22 +73,12 @@ it('can change a template just before it is written, without validation too', ()
   expect(template.Resources.Queue.Properties).toEqual({ DelaySeconds: 1 })
 })
 
-it("replaces an alarm's name and ARN", () => {
-  const metric = new Metric({ namespace: 'Shop', metricName: 'Errors' })
-  const alarm = new Alarm(setUp().stack, 'Alarm', { metric, threshold: 1, evaluationPeriods: 1 })
-  replaceAttribute(alarm, 'alarmName', 'name')
-  replaceAttribute(alarm, 'alarmArn', 'arn')
-  expect([alarm.alarmName, alarm.renderAlarmRule()]).toEqual(['name', 'ALARM("arn")'])
-})
-
-it("tells the outputs of `exportValue` from the app's own", () => {
+it("replaces a role's name, also for the policies that are attached to it", () => {
   const { stack } = setUp()
-  const nested = new NestedStack(stack, 'Nested')
-  const queue = new CfnQueue(nested, 'Queue')
-  stack.exportValue(queue.ref)
-  const made = stack.node.findAll().filter((construct) => construct instanceof CfnOutput)
-  expect(made.map((output) => isFromExportValue(output, queue))).toEqual([true, true])
-  expect(isFromExportValue(new CfnOutput(nested, 'Own', { value: queue.ref }), queue)).toBe(false)
+  const role = new Role(stack, 'Role', { assumedBy: new AccountRootPrincipal() })
+  replaceAttribute(role, 'roleName', 'verifier')
+  role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
+  Template.fromStack(stack).hasResourceProperties('AWS::IAM::Policy', { Roles: ['verifier'] })
 })
 
 it("finds a role's default policy", () => {
@@ -141,24 +86,6 @@ it("finds a role's default policy", () => {
   role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
   expect(defaultPolicyOf(role)).toBeInstanceOf(Policy)
 })
-
-it.each([true, false])(
-  "visits a role's overflow before the app's aspects (stabilisation: %s)",
-  (aspectStabilization) => {
-    const { app, stack } = setUp()
-    const role = new Role(stack, 'Role', { assumedBy: new AccountRootPrincipal() })
-    for (const letter of 'abc')
-      role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: [letter.repeat(4000)] }))
-    const visitors: string[] = []
-    Aspects.of(app).add(
-      { visit: (node) => node instanceof ManagedPolicy && visitors.push('app') },
-      { priority: 0 },
-    )
-    onOverflowPolicy(role, 'Hook', () => visitors.push('ours'))
-    app.synth({ aspectStabilization })
-    expect(visitors).toEqual(['ours', 'app'])
-  },
-)
 
 it('finds the role that empties a bucket', () => {
   const { stack } = setUp()

@@ -1,7 +1,8 @@
 import * as firstCdk from 'aws-cdk-lib'
-import { Template } from 'aws-cdk-lib/assertions'
+import { Match, Template } from 'aws-cdk-lib/assertions'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { secondCdk } from './second-cdk.js'
 
@@ -39,7 +40,7 @@ const APPS: Record<string, (cdk: Cdk, stack: firstCdk.Stack) => void> = {
   },
   'a consumer': (cdk, stack) => {
     const handler = newFunction(cdk, stack, 'Handler', { reservedConcurrentExecutions: 5 })
-    new TransactionalOutbox(stack, 'Outbox').addConsumer('Shipping', { events: ['OrderPaid'], handler })
+    new TransactionalOutbox(stack, 'Outbox').addConsumer(shipping, { handler })
   },
   'an operator': (cdk, stack) => {
     const role = new cdk.aws_iam.Role(stack, 'Operator', {
@@ -76,9 +77,7 @@ const APPS: Record<string, (cdk: Cdk, stack: firstCdk.Stack) => void> = {
     const topic = new cdk.aws_sns.Topic(home, 'Alarms')
     const outbox = new TransactionalOutbox(home, 'Outbox', { monitoring: { topic } })
     const handler = newFunction(cdk, stack, 'Handler')
-    outbox.monitoring?.monitorConsumer(
-      new OutboxConsumer(stack, 'Shipping', { outbox, events: ['OrderPaid'], handler }),
-    )
+    new OutboxConsumer(stack, 'Shipping', shipping, { outbox, handler })
   },
 }
 
@@ -90,6 +89,18 @@ describe('an app with a second copy of aws-cdk-lib', () => {
       return { template: Template.fromStack(stack).toJSON(), warnings: warningsOf(stack) }
     })
     expect(actual).toEqual(expected)
+  })
+
+  it("keeps the export of its bus's name, which a deployed consumer's stack imports", () => {
+    const stack = newStack(secondCdk)
+    const team = new secondCdk.Stack(stack.node.root as firstCdk.App, 'Team', { env: stack.env })
+    const eventBus = new secondCdk.aws_events.EventBus(stack, 'Bus', { eventBusName: 'orders' })
+    new TransactionalOutbox(stack, 'Outbox', { eventBus }).addConsumer(shipping, {
+      handler: newFunction(secondCdk, team, 'Handler'),
+    })
+    Template.fromStack(team).hasResourceProperties('AWS::Events::Rule', {
+      EventBusName: { 'Fn::ImportValue': Match.stringLikeRegexp('^Shop:ExportsOutputRefBus') },
+    })
   })
 
   it('gets an error that names what its table lacks', () => {
@@ -104,11 +115,11 @@ describe('an app with a second copy of aws-cdk-lib', () => {
     const stack = newStack(secondCdk)
     const table = newTable(secondCdk, stack, { timeToLiveAttribute: undefined })
     const outbox = new TransactionalOutbox(stack, 'Outbox', {
+      monitoring: { topic: new secondCdk.aws_sns.Topic(stack, 'Pager') },
       table,
       tableHas: { ownerIndex: true, newImages: true, timeToLive: true },
     })
-    outbox.addConsumer('Shipping', {
-      events: ['OrderPaid'],
+    outbox.addConsumer(shipping, {
       handler: newFunction(secondCdk, stack, 'Handler'),
       inbox: { table, tableHas: { timeToLive: true } },
     })

@@ -3,6 +3,7 @@ import { AttributeType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-d
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction, setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
+import { shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const appTable = (stack: Stack, timeToLiveAttribute?: string) =>
@@ -59,8 +60,7 @@ it('accepts the proposed name for an outbox and an inbox on one table', () => {
     table: appTable(stack, ttlAttribute),
     ttlAttribute,
   }))
-  outbox.addConsumer('Shipping', {
-    events: ['OrderPaid'],
+  outbox.addConsumer(shipping, {
     handler: handlerFunction(outbox),
     inbox: { table: outbox.table, ttlAttribute },
   })
