@@ -109,7 +109,7 @@ describe('outbox contracts', () => {
     const written = await files()
     const path = join(folder, 'contracts', 'OrderPaid.v1.schema.json')
     await writeFile(path, damage(await readFile(path, 'utf8')))
-    const advice = `${path} is not a JSON Schema. Restore the published file, for example from git.\n`
+    const advice = `${path} is not a JSON Schema in UTF-8. Restore the published file, for example from git.\n`
     expect(await contracts(module, '--check')).toMatchObject({ code: 1, error: advice })
     expect(await contracts(module)).toMatchObject({ code: 1, error: `Nothing was written. ${advice}` })
     expect(await contracts(module, '--force')).toMatchObject({ code: 0 })
