@@ -9,7 +9,7 @@ import { paid } from '../set-up.js'
 
 function setUp(keepsPositions: boolean) {
   const table = { tableName: 'inbox', keys: { partitionKey: 'pk' }, ttlAttribute: 'ttl', ttlSeconds: 1 }
-  const { client } = new RecordedTable({ ...table, checksKeys: true, marshallOptions: {}, hasInbox: true })
+  const { client } = new RecordedTable({ ...table, marshallOptions: {}, hasInbox: true })
   const send = vi.spyOn(client, 'send')
   const timing = { clock: new FakeClock(), random: () => 0 }
   const inbox = new TransactionalInbox({

@@ -114,7 +114,8 @@ describe('held events', () => {
     advanceSeconds(10)
     await setup.handler(sqsEvent(early, { attempt: 2 }))
     expect(await setup.items('INBOX#')).toEqual(stored)
-    advanceSeconds(50)
+    // The copy lasts for 219 seconds, and is renewed once about half of them are left.
+    advanceSeconds(120)
     await setup.handler(sqsEvent(early, { attempt: 3 }))
     expect(await setup.items('INBOX#')).toMatchObject([{ obHeldAttempt: 3 }])
   })

@@ -113,7 +113,6 @@ describe('a write without a table name, in a consumer with an outbox', () => {
     const { client, writes } = new RecordedTable({
       tableName: inboxTable,
       keys: { partitionKey: 'pk', sortKey: 'sk' },
-      checksKeys: true,
       marshallOptions: {},
       hasInbox: true,
     })
