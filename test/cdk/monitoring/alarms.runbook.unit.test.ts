@@ -22,7 +22,6 @@ const alarms = alarmsOf(
     {
       env: { region: 'eu-west-1' },
     },
-    true,
   ).template(),
 )
 
