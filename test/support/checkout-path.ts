@@ -1,9 +1,6 @@
 import { join } from 'node:path'
 
-/**
- * The path of a file in the checkout that this test belongs to. `npm run test:releases` runs earlier releases' tests in
- * today's working directory, where a relative path would give them today's examples and pages.
- */
+/** The path of a file in this checkout, whatever the working directory is. */
 export function checkoutPath(path: string): string {
   return join(import.meta.dirname, '../..', path)
 }
