@@ -4,10 +4,8 @@ import GithubSlugger from 'github-slugger'
 import { lexer, type Token, walkTokens } from 'marked'
 import { describe, expect, it } from 'vitest'
 import { PAGES } from '../support/docs/pages.js'
-import { RELEASED_LINKS } from './released-links.js'
-
-/** Only messages of earlier releases link to these pages, which point to their new places. */
-const MOVED = ['docs/iam-conditions.md']
+import { LAST_RELEASE } from '../support/earlier-releases.js'
+import { RELEASE_OF_LINKS, RELEASED_LINKS } from './released-links.js'
 
 /** The index of each book. */
 const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes-index.md']
@@ -46,7 +44,7 @@ describe('links in the docs', () => {
         .links.map((link) => posix.join(dirname(path), link.split('#')[0] ?? ''))
         .filter((target) => target !== path),
     )
-    expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual(MOVED)
+    expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([])
   })
 
   it('the indexes of the three books list every page, except the steps of older releases', () => {
@@ -54,7 +52,7 @@ describe('links in the docs', () => {
       parsePage(index).links.map((link) => posix.join(dirname(index), link)),
     )
     const pages = PAGES.filter((path) => path.startsWith('docs/') && !OUTSIDE_THE_BOOKS.test(path))
-    expect(pages.filter((path) => !listed.includes(path))).toEqual([...MOVED, 'docs/older-releases.md'])
+    expect(pages.filter((path) => !listed.includes(path))).toEqual(['docs/older-releases.md'])
   })
 })
 
@@ -71,9 +69,9 @@ describe('links from the code to the docs', () => {
     expect(dead([...new Set(links)])).toEqual([])
   })
 
-  it.each(readdirSync('test/upgrade/releases'))('those of release %s still do', (release) => {
-    expect(RELEASED_LINKS).toHaveProperty([release])
-    expect(dead(RELEASED_LINKS[release] ?? [])).toEqual([])
+  it("the last release's links still do", () => {
+    expect(RELEASE_OF_LINKS, 'update released-links.ts').toBe(LAST_RELEASE)
+    expect(dead(RELEASED_LINKS)).toEqual([])
   })
 })
 
