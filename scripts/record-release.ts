@@ -1,10 +1,8 @@
 import { execFileSync } from 'node:child_process'
 import { readFile } from 'node:fs/promises'
-import * as constructs from 'serverless-outbox/cdk'
-import { COMPANY_FILE, recordCompanyApp } from '../test/deployment/company/recording.js'
-import { normaliseRows, normaliseTemplate } from './record-release/normalise.js'
+import { normaliseRows } from './record-release/normalise.js'
+import { recordResources } from './record-release/record-resources.js'
 import { recordRows } from './record-release/record-rows.js'
-import { recordTemplate } from './record-release/record-template.js'
 import { RECORDINGS, type Recorder, recordChanges } from './record-release/recordings.js'
 
 // Records what a release writes into users' tables, queues, buckets and stacks, in test/upgrade/releases/<version>.
@@ -13,12 +11,8 @@ import { RECORDINGS, type Recorder, recordChanges } from './record-release/recor
 /** A release gets each of these files only if it differs from the release before. */
 const RECORDERS: readonly Recorder[] = [
   { file: 'rows.json', record: recordRows, normalise: normaliseRows },
-  { file: 'template.json', record: recordTemplate, normalise: normaliseTemplate },
-  {
-    file: COMPANY_FILE,
-    record: async () => recordCompanyApp(constructs, { customBus: true, ownQueue: true }),
-  },
-  // Later releases run this commit's examples and tests.
+  { file: 'resources.json', record: recordResources },
+  // Until the next release, the tests upgrade from this commit, and run its docs and examples.
   {
     file: 'commit.txt',
     record: async () => execFileSync('git', ['rev-parse', 'HEAD'], { encoding: 'utf8' }),

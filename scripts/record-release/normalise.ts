@@ -1,4 +1,4 @@
-// Two recordings are never the same byte for byte. These functions replace the values that differ although nothing that
+// Two recordings are never the same byte for byte. This file replaces the values that differ although nothing that
 // an upgrade depends on has changed. Each pattern matches one exact format, so a new format still counts as a change.
 
 import type { RecordedRows } from './recorded-rows.js'
@@ -21,11 +21,6 @@ export function normaliseRows(text: string): string {
     .replace(EVENT_TIME, '$1<time>')
     .replace(TIME, (time) => `<${Date.parse(time) - start} ms>`)
     .replace(EPOCH_SECONDS, (seconds) => `<${Number(seconds) - Math.ceil(start / 1000)} s>`)
-}
-
-/** Numbers the hashes of the functions' code in a `template.json`. */
-export function normaliseTemplate(text: string): string {
-  return numberMatches(text, /(?<="S3Key": ")[\da-f]{64}/g)
 }
 
 /** Equal values get the same number, so it still counts where a value is repeated. */

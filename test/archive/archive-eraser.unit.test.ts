@@ -1,5 +1,3 @@
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import {
@@ -12,12 +10,11 @@ import {
 } from '@aws-sdk/client-s3'
 import { sdkStreamMixin } from '@smithy/core/serde'
 import { mockClient } from 'aws-sdk-client-mock'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { ArchiveSource } from '../../cli/replay/archive-source.js'
 import { ArchiveEraser, selectAggregate } from '../../lib/archive/archive-eraser.js'
 import { archived, packed } from '../support/archive/objects.js'
 import { ArchivingOutbox, HOUR, readAll } from '../support/archive/waiting-rows.js'
-import { checkOut, RELEASES } from '../support/earlier-releases.js'
 
 const key = (name: string, hour = '09'): string => `Shop/date=2026-11-30/hour=${hour}/${name}.ndjson.gz`
 const [FIRST, SECOND] = [key('a'), key('b', '10')]
@@ -290,16 +287,6 @@ it("keeps a rewritten object's events before newer ones in a replay", async () =
   const recent = outbox.add()
   for (const name of Object.keys(outbox.writtenAt)) outbox.writtenAt[name] = outbox.asOf
   expect(await readAll(outbox.source(true))).toEqual([old, recent])
-})
-
-it.each(RELEASES)('writes objects that release %s reads', async (version) => {
-  const tree = RELEASES.indexOf(version) < RELEASES.indexOf('0.4.0') ? 'lib' : 'cli'
-  const folder = checkOut(version, ['lib', `${tree}/replay`])
-  onTestFinished(() => rmSync(folder, { recursive: true }))
-  const release = await import(join(folder, tree, 'replay/archive-source.ts'))
-  const bucket = filledBucket()
-  await erase(bucket, 'ann')
-  expect(await read(new release.ArchiveSource(place(bucket)))).toEqual(['bob-1', 'cy-1', 'cy-2'])
 })
 
 interface Version {

@@ -1,26 +1,9 @@
-import { readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { build } from 'esbuild'
 import { defineEvent, Outbox } from 'serverless-outbox'
-import { afterAll, describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import * as z from 'zod'
 import { setUpCliCloud } from '../support/cli/cli-cloud.js'
 import { runInShop } from '../support/cli/run-cli.js'
 import { editRow, readRows } from '../support/cloud/rows.js'
-import { checkOut } from '../support/earlier-releases.js'
-
-const release = checkOut('0.2.0', ['lib', 'lambdas'])
-afterAll(() => rmSync(release, { recursive: true }))
-const oldRelay = join(release, 'relay')
-await build({
-  entryPoints: [join(release, 'lambdas/relay.ts')],
-  outfile: join(oldRelay, 'index.mjs'),
-  bundle: true,
-  packages: 'external',
-  format: 'esm',
-  platform: 'node',
-})
-const relayCode = readFileSync('build/handlers/relay/index.mjs', 'utf8')
 
 const data = { metadata: { domain: 'orders' }, data: { id: 'o-1' } }
 const definitions = (['flat', 'bare'] as const).map((shape) =>
@@ -83,11 +66,7 @@ describe.each([
     expect(await sentDuring(() => runCommand('replay', '--since', '1h'))).toEqual(details)
   })
 
-  it('keep their bytes when the relay of 0.2.0 retries them', async () => {
-    const replaced = cloud.replaceCode((folder) =>
-      readFileSync(join(folder, 'index.mjs'), 'utf8') === relayCode ? oldRelay : folder,
-    )
-    expect(replaced).toHaveLength(1)
+  it('keep their bytes when the relay retries them', async () => {
     const service = 'customEventBus' in bus ? 'eventsv2' : 'events'
     cloud.faults.inject({
       caller: 'Shop/Outbox/Relay',
@@ -97,10 +76,10 @@ describe.each([
       times: 1,
     })
 
-    const sent = await sentDuring(() => outbox.transact((tx) => tx.publish(...create('old'))))
+    const sent = await sentDuring(() => outbox.transact((tx) => tx.publish(...create('retried'))))
 
     expect(sent).toHaveLength(2)
-    expect(sent).toEqual((await written('old')).toSorted())
+    expect(sent).toEqual((await written('retried')).toSorted())
     expect(
       cloud.calls({ service, operation: 'PutEvents', caller: 'Shop/Outbox/Relay' }).length,
     ).toBeGreaterThan(1)

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { expect, it } from 'vitest'
-import { changedSinceLastRelease, RELEASES, releaseModules } from '../support/earlier-releases.js'
+import { changedSinceLastRelease, LAST_RELEASE, releaseModules } from '../support/earlier-releases.js'
 import { MUTANTS } from './mutants.js'
 import { copyCheckout, type Mutant, mutate } from './mutated-copy.js'
 import { startVitest, type TestCase } from './run-tests.js'
@@ -10,9 +10,7 @@ import { startVitest, type TestCase } from './run-tests.js'
 /** The mutants that are new, or whose source or test has changed. The first one always runs, to test the runner itself. */
 async function changedMutants(): Promise<readonly Mutant[]> {
   const changed = changedSinceLastRelease()
-  const released = await releaseModules<{ MUTANTS: Mutant[] }>(RELEASES.at(-1) ?? '', [
-    'test/mutants/mutants',
-  ])
+  const released = await releaseModules<{ MUTANTS: Mutant[] }>(LAST_RELEASE, ['test/mutants/mutants'])
   const isReleased = (mutant: Mutant): boolean =>
     released.MUTANTS.some((old) => isDeepStrictEqual(old, mutant))
   return MUTANTS.filter(

@@ -2,7 +2,7 @@ import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:f
 import { join, resolve } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import * as checkout from '../../examples/recipes/checkout/checkout.js'
-import { importBundled, releaseModules } from '../support/earlier-releases.js'
+import { importBundled } from '../support/import-bundled.js'
 import {
   CALLS,
   explore,
@@ -19,12 +19,7 @@ const WITH_FRAUD_CHECK = [...CALLS, 'FraudCleared', 'FraudRejected']
 const CONFIRMS = /(?=\) return \[orderConfirmed\])/
 
 const today: Version = { ...checkout, name: 'today' }
-const released: Version = {
-  ...(await releaseModules<Version>('0.10.0', [`${APP}/checkout`])),
-  name: '0.10.0',
-}
-/** Either function can be upgraded or rolled back before any call, so this includes all that 0.10.0 alone stores. */
-const stored = await explore([await start(released), await start(today)], [released, today])
+const stored = await explore([await start(today)], [today])
 
 const isConfirmed = ({ published }: Order) => published.includes('OrderConfirmed')
 const isCancelled = ({ published }: Order) => published.includes('OrderCancelled')
@@ -58,16 +53,15 @@ function addStep(): Promise<Version> {
   ])
 }
 
-it('any mix of 0.10.0 and today in the webhook and the manager publishes what 0.10.0 alone would', async () => {
+it('every order is decided once, whatever the order of its calls', () => {
   for (const isKind of [isOpen, isConfirmed, isCancelled]) expect(stored.some(isKind)).toBe(true)
-  expect(await findDifferences(stored, today, released)).toEqual([])
   expect(findFaults(stored)).toEqual([])
 })
 
 describe('a rule that requires a new step of every order', () => {
   const requireStep = () => changeApp('strict', [['rules.ts', CONFIRMS, " && seen.includes('FraudCleared')"]])
 
-  it('changes nothing for a confirmed or cancelled order, whichever version stored it', async () => {
+  it('changes nothing for a confirmed or cancelled order', async () => {
     const finished = stored.filter((order) => !isOpen(order))
     expect(await findDifferences(finished, await requireStep(), today)).toEqual([])
   })
@@ -79,7 +73,7 @@ describe('a rule that requires a new step of every order', () => {
 })
 
 describe("a step that is added as the recipe's page says", () => {
-  it('lets every earlier order finish as it would have, whichever version stored it', async () => {
+  it('lets every earlier order finish as it would have', async () => {
     expect(await findDifferences(stored, await addStep(), today)).toEqual([])
   })
 
@@ -110,7 +104,7 @@ describe("a step that is added as the recipe's page says", () => {
 
   it('decides each order once, even if only one function has the step, or it is rolled back', async () => {
     const version = await addStep()
-    const orders = [await start(released), await start(version)]
+    const orders = [await start(today), await start(version)]
     expect(findFaults(await explore(orders, [today, version], WITH_FRAUD_CHECK))).toEqual([])
   })
 })

@@ -13,29 +13,26 @@ interface Order {
   readonly shop: ReturnType<typeof recordOutbox>
   readonly manager: RecordedConsumer
   /** Each event gets a new ID, so the inbox skips none. */
-  readonly run: (steps: readonly Step[], handler?: typeof step) => Promise<void>
+  readonly run: (steps: readonly Step[]) => Promise<void>
   readonly outcome: () => string[]
 }
 
 /** Starts the checkout of the order `o-1`. The webhook and the manager share a table, as they do in the app. */
-export async function setUpOrder(start: typeof startCheckout = startCheckout): Promise<Order> {
+export async function setUpOrder(): Promise<Order> {
   const shop = recordOutbox()
-  await start(shop.outbox, 'o-1', 'tea')
-  let deployed = step
-  const handle: typeof step = (event, tx) => deployed(event, tx)
+  await startCheckout(shop.outbox, 'o-1', 'tea')
   const handlers = {
-    StockReserved: handle,
-    OutOfStock: handle,
-    PaymentReceived: handle,
-    DeadlinePassed: handle,
-    StockOverdue: handle,
+    StockReserved: step,
+    OutOfStock: step,
+    PaymentReceived: step,
+    DeadlinePassed: step,
+    StockOverdue: step,
   }
   const recorded = recordConsumer(manager, () => handlers, { items: shop.items })
   return {
     shop,
     manager: recorded,
-    async run(steps, handler = step) {
-      deployed = handler
+    async run(steps) {
       for (const name of steps) {
         const event = manager.events.find(({ type }) => type === name)
         if (event) await recorded.deliver(event.create({ aggregateId: 'o-1', data: { sku: 'tea' } as never }))

@@ -1,18 +1,31 @@
 import { execFileSync } from 'node:child_process'
-import { randomUUID } from 'node:crypto'
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
-import { fileURLToPath, pathToFileURL } from 'node:url'
-import { build } from 'esbuild'
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import type * as Constructs from '../../lib/cdk/index.js'
 import type * as Package from '../../lib/index.js'
 import type { RecordedRows } from '../../scripts/record-release/recorded-rows.js'
 import { listVersions, RECORDINGS, readRecording } from '../../scripts/record-release/recordings.js'
+import { importBundled } from './import-bundled.js'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
-/** The versions that `scripts/record-release.ts` has recorded, oldest first. */
+/** The versions that have a folder in `test/upgrade/releases`, oldest first. */
 export const RELEASES: readonly string[] = listVersions(RECORDINGS)
+
+/** The only release whose code the tests run. What the others stored is read from recordings. */
+export const LAST_RELEASE: string = RELEASES.at(-1) ?? ''
+
+/** Returns each recording of this file, oldest first. A release that did not change the file has none. */
+export function recordingsOf<Content>(file: string): readonly (Content & { readonly version: string })[] {
+  return RELEASES.filter((version) => existsSync(join(RECORDINGS, version, file))).map((version) => ({
+    version,
+    ...JSON.parse(recorded(version, file)),
+  }))
+}
+
+/** The rows, notices and archive lines of the releases, oldest first. */
+export const recordedReleases = () => recordingsOf<RecordedRows>('rows.json')
 
 /** Returns the text of a release's recorded file. If the release did not change it, that is an earlier release's file. */
 export function recorded(version: string, file: string): string {
@@ -21,17 +34,15 @@ export function recorded(version: string, file: string): string {
   return text
 }
 
-/**
- * Copies a release's files from the repository's history into a new folder, and returns the folder. The caller deletes
- * it.
- */
-export function checkOut(version: string, paths: readonly string[]): string {
+const commitOf = (version: string): string => recorded(version, 'commit.txt').trim()
+
+/** Copies a release from the repository's history into a new folder, and returns the folder. The caller deletes it. */
+export function checkOut(version = LAST_RELEASE): string {
   // Inside the project, so that the code finds its dependencies.
   mkdirSync(join(ROOT, 'build'), { recursive: true })
   const folder = mkdtempSync(join(ROOT, `build/release-${version}-`))
-  const commit = recorded(version, 'commit.txt').trim()
   try {
-    execFileSync('git', ['archive', '--output', join(folder, 'files.tar'), commit, ...paths], { cwd: ROOT })
+    execFileSync('git', ['archive', '--output', join(folder, 'files.tar'), commitOf(version)], { cwd: ROOT })
   } catch (cause) {
     rmSync(folder, { recursive: true })
     throw new Error(
@@ -40,56 +51,53 @@ export function checkOut(version: string, paths: readonly string[]): string {
     )
   }
   execFileSync('tar', ['-xf', 'files.tar'], { cwd: folder })
+  rmSync(join(folder, 'files.tar'))
   return folder
 }
 
-/** The files that are new or different since the newest release, whether or not they are committed. */
-export function changedSinceLastRelease(): ReadonlySet<string> {
-  const listFiles = (...args: string[]): string[] =>
-    execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).split('\n')
-  const commit = recorded(RELEASES.at(-1) ?? '', 'commit.txt').trim()
-  return new Set([
-    ...listFiles('diff', '--name-only', '--no-renames', commit),
-    ...listFiles('ls-files', '--others', '--exclude-standard'),
-  ])
-}
-
-/** Loads a release's writer and consumer code. */
-export function releaseCode(version: string): Promise<typeof Package> {
-  return releaseModules(version, ['lib/index'])
-}
-
-/** Loads a release's constructs. Their functions get today's bundles. */
-export function releaseConstructs(version: string): Promise<typeof Constructs> {
-  return releaseModules(version, ['lib/cdk/index'])
+/** Returns a checkout in which the release has bundled its own functions. All tests share it, so don't change it. */
+export function releaseFolder(version = LAST_RELEASE): string {
+  const folder = join(ROOT, 'build/.cache/releases', commitOf(version))
+  if (existsSync(folder)) return folder
+  const draft = checkOut(version)
+  try {
+    execFileSync(process.execPath, ['--import', 'tsx', 'scripts/bundle-handlers.ts'], {
+      cwd: draft,
+      env: { ...process.env, OUTBOX_BUNDLE_CACHE: 'off' },
+      stdio: 'pipe',
+    })
+    mkdirSync(dirname(folder), { recursive: true })
+    renameSync(draft, folder)
+  } catch (error) {
+    // Another test's process may have been faster.
+    if (!existsSync(folder)) throw error
+  } finally {
+    rmSync(draft, { recursive: true, force: true })
+  }
+  return folder
 }
 
 /** Loads the exports of a release's modules. @param paths from the release's root, without an extension */
-export async function releaseModules<Module>(version: string, paths: readonly string[]): Promise<Module> {
-  const folder = checkOut(version, ['lib', ...paths.map((path) => path.replace(/\/.*/, ''))])
-  try {
-    return await importBundled(folder, paths)
-  } finally {
-    rmSync(folder, { recursive: true })
-  }
+export function releaseModules<Module>(version: string, paths: readonly string[]): Promise<Module> {
+  return importBundled(releaseFolder(version), paths)
 }
 
-/** Loads a checkout's modules as one bundle, because Vitest would take seconds for the hundreds of files behind them. */
-export async function importBundled<Module>(folder: string, paths: readonly string[]): Promise<Module> {
-  // A second import of the same path would return the first bundle.
-  const outfile = join(folder, `${randomUUID()}.mjs`)
-  const contents = paths.map((path) => `export * from './${path}.ts'`).join('\n')
-  const stdin = { contents, resolveDir: folder }
-  await build({ stdin, outfile, bundle: true, packages: 'external', format: 'esm', platform: 'node' })
-  return import(pathToFileURL(outfile).href)
+/** Loads a release's writer and consumer code. */
+export function releaseCode(version = LAST_RELEASE): Promise<typeof Package> {
+  return releaseModules(version, ['lib/index'])
 }
 
-export interface Release extends RecordedRows {
-  readonly version: string
+/** Loads a release's constructs. Their functions get that release's bundles. */
+export function releaseConstructs(version = LAST_RELEASE): Promise<typeof Constructs> {
+  return releaseModules(version, ['lib/cdk/index'])
 }
 
-/** What the releases left in users' tables, queues and buckets, oldest first. One that changed nothing is left out. */
-export function recordedReleases(): readonly Release[] {
-  const changed = RELEASES.filter((version) => existsSync(join(RECORDINGS, version, 'rows.json')))
-  return changed.map((version) => ({ version, ...JSON.parse(recorded(version, 'rows.json')) }))
+/** The files that are new or different since the last release, whether or not they are committed. */
+export function changedSinceLastRelease(): ReadonlySet<string> {
+  const listFiles = (...args: string[]): string[] =>
+    execFileSync('git', args, { cwd: ROOT, encoding: 'utf8' }).split('\n')
+  return new Set([
+    ...listFiles('diff', '--name-only', '--no-renames', commitOf(LAST_RELEASE)),
+    ...listFiles('ls-files', '--others', '--exclude-standard'),
+  ])
 }

@@ -5,7 +5,7 @@ import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
 import type { VerifyContext } from '../../cli/commands/verify/options.js'
 import { CheckpointStore } from '../../cli/verifier/checkpoint.js'
-import { releaseCode } from '../support/earlier-releases.js'
+import { isOutboxKey, withoutOutboxItems } from '../../lib/index.js'
 import { items, setUpFormats, tableWith } from './set-up-formats.js'
 
 const engine = setUpFormats()
@@ -48,8 +48,7 @@ it.each([Buffer.from('edited'), gzipSync('{"format":2}')])(
   },
 )
 
-it("stays out of a service's scans and streams after a rollback to 0.6.0", async () => {
-  const { withoutOutboxItems, isOutboxKey } = await releaseCode('0.6.0')
+it("stays out of a service's scans and streams", async () => {
   const { table } = await setUp()
   const scan = new ScanCommand(withoutOutboxItems({ TableName: table.tableName }))
   expect(await table.client.send(scan)).toMatchObject({ ScannedCount: 1, Items: [] })

@@ -1,14 +1,12 @@
-// Runs a release's code, and collects what it stores. For a new format, save the result as `formats/<number>.json`.
-import { vi } from 'vitest'
+// Runs today's code, and collects what it stores. For a new format, save the result as `formats/<number>.json`.
 import { z } from 'zod'
 import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
-import type * as DropRecords from '../../cli/commands/shared/events/drop-records.js'
+import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
   batchOf,
-  changed,
   commit,
   context,
   DROP,
@@ -23,83 +21,45 @@ import {
   NOW,
   paid,
   type Recording,
-  type Release,
   request,
   SKIP,
-  withRetry,
+  unordered,
   write,
 } from './set-up-formats.js'
 
-/** The commands' code for drops and skips. Releases have it since format 3. */
-export type Commands = Pick<typeof DropRecords, 'putDropRecord' | 'putSkipRecord' | 'readRecords'>
-
-export async function record(engine: Engine, release: Release, commands?: Commands): Promise<Recording> {
-  const rows = await write(engine, release, [1, 1, 2])
+export async function record(engine: Engine): Promise<Recording> {
+  const rows = await write(engine, [1, 1, 2])
+  const first = batchOf(rows.slice(0, 1))
   const table = await engine.table()
   let inProgress: Item = {}
-  await mailer(release, table, async () => {
+  await mailer(table, async () => {
     inProgress = (await items(table))[0] ?? {}
-  })(batchOf(rows.slice(0, 1)), context)
-  const mixed = await write(engine, release, [2, undefined, 1])
-  if (commands === undefined) return { rows, mixed, inProgress }
-  const transformed = await commit(engine, release, [
-    paid(release, inCents).create({ aggregateId: 'a', data: { total: 5 } }),
-    paid(release, z.string().transform(Number)).create({ aggregateId: 'a', data: { total: '500' } }),
-  ])
-  const early = batchOf([...rows.slice(0, -1), ...(await write(engine, release, [3]))])
-  const outbox = { name: 'things', ...table }
-  return {
-    rows,
-    mixed,
-    inProgress,
-    transformed,
-    holding: await stored(engine, (inbox) => ledger(release, inbox)(early, context)),
-    operated: [commands.putDropRecord(outbox, DROP), commands.putSkipRecord(outbox, SKIP)].map(
-      ({ Item = {} }) => Item,
-    ),
-    request: (await stored(engine, (inbox) => request(release, inbox, 1))).find(
-      (item) => 'outboxItem' in item,
-    ),
-    tries: await lateTry(release, await engine.table(), rows),
-  }
-}
-
-/** What an inbox's table holds since format 4. */
-export async function recordMarks(
-  engine: Engine,
-  release: Release,
-  rows: readonly Item[],
-): Promise<Partial<Recording>> {
-  const first = batchOf(rows.slice(0, 1))
+  })(first, context)
+  const early = batchOf([...rows.slice(0, -1), ...(await write(engine, [3]))])
   const failAsCopy = async (inbox: EngineTable): Promise<void> => {
-    const consumer = ledger(release, inbox, [], { failing: 2 })
+    const consumer = ledger(inbox, [], { failing: 2 })
     await consumer(batchOf(rows.slice(-1)), context)
     await consumer(batchOf(rows.slice(0, -1)), context)
   }
-  const withoutOrder = (inbox: EngineTable): Promise<unknown> => {
-    vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand').stubEnv(
-      'OUTBOX_INBOX_TABLE_NAME',
-      inbox.tableName,
-    )
-    const definition = release.defineConsumer('ledger', {
-      events: [changed(release)],
-      effects: 'transaction',
-    })
-    const consumer = release.createConsumer(
-      definition,
-      { Changed: () => undefined },
-      { client: inbox.client },
-    )
-    vi.unstubAllEnvs()
-    return consumer(first, context)
-  }
+  const outbox = { name: 'things', ...table }
   return {
-    failing: await withRetry(() => stored(engine, failAsCopy)),
-    unheld: await stored(engine, (inbox) => eager(release, inbox)(first, context)),
+    rows,
+    mixed: await write(engine, [2, undefined, 1]),
+    inProgress,
+    transformed: await commit(engine, [
+      paid(inCents).create({ aggregateId: 'a', data: { total: 5 } }),
+      paid(z.string().transform(Number)).create({ aggregateId: 'a', data: { total: '500' } }),
+    ]),
+    holding: await stored(engine, (inbox) => ledger(inbox)(early, context)),
+    operated: [putDropRecord(outbox, DROP), putSkipRecord(outbox, SKIP)].map(({ Item = {} }) => Item),
+    request: (await stored(engine, (inbox) => request(inbox, 1))).find((item) => 'outboxItem' in item),
+    tries: await lateTry(await engine.table(), rows),
+    failing: await stored(engine, failAsCopy),
+    unheld: await stored(engine, (inbox) => eager(inbox)(first, context)),
     unstarted: await stored(engine, (inbox) =>
-      ledger(release, inbox, [], { start: 'here', failing: 1 })(first, context),
+      ledger(inbox, [], { order: 'fromHere', failing: 1 })(first, context),
     ),
-    unordered: await stored(engine, withoutOrder),
+    unordered: await stored(engine, (inbox) => unordered(inbox)(first, context)),
     recovered: await recovered(await engine.table()),
   }
 }

@@ -4,13 +4,20 @@ import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterAll, afterEach, beforeEach, vi } from 'vitest'
 import { z } from 'zod'
-import type * as current from '../../lib/index.js'
+import {
+  type ConsumedEvent,
+  type ConsumerHandler,
+  createConsumer,
+  defineConsumer,
+  defineEvent,
+  Outbox,
+  type OutboxEvent,
+} from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
-import { type EngineTable, useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { type EngineTable, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { capturedOutput } from '../support/output.js'
 
 export type Engine = ReturnType<typeof useDynamoDbEngine>
-export type Release = typeof current
 export type Item = Record<string, string | number>
 
 export interface Recording {
@@ -22,7 +29,7 @@ export interface Recording {
   readonly inProgress: Item
   /** Since format 3: the rows of 5 euros from a writer that converts them to cents, and of 500 cents as text. */
   readonly transformed?: readonly Item[]
-  /** Since format 3: the inbox of a consumer with `hold` that has handled `rows` but the last, and holds version 3. */
+  /** Since format 3: the inbox of an ordered consumer that has handled `rows` but the last, and holds version 3. */
   readonly holding?: readonly Item[]
   /** Since format 3: the records of a drop and of a skip. */
   readonly operated?: readonly Item[]
@@ -30,22 +37,24 @@ export interface Recording {
   readonly request?: Item
   /** Since format 3: the count of a message's tries after `giveUpAfter`. */
   readonly tries?: Item
-  /** Since format 4: the inbox of a consumer with `hold` and `retry`, after the last of `rows` has failed as a copy. */
+  /** Since format 4: the inbox of an ordered consumer, after the last of `rows` has failed as a copy. */
   readonly failing?: readonly Item[]
   /** Since format 4: the inbox of a consumer that does not wait, after the first of `rows`. */
   readonly unheld?: readonly Item[]
-  /** Since format 4: the inbox of a consumer with `start: 'here'`, after the first of `rows` has failed. */
+  /** Since format 4: the inbox of a consumer with `order: 'fromHere'`, after the first of `rows` has failed. */
   readonly unstarted?: readonly Item[]
   /** Since format 4: the inbox of a definition without `order`, after the first of `rows`. */
   readonly unordered?: readonly Item[]
   /** Since format 4: the record which says that `outbox recover` has copied a former inbox. */
   readonly recovered?: readonly Item[]
-  /** Since format 4: a dead letter in the bucket. test/dead-letter has format 3's. */
+  /** Since format 4: a dead letter in the bucket. */
   readonly kept?: { readonly key: string; readonly content: string }
   /** What the commands wrote in a local cloud: `replay` and `verify --resend` in format 5, and `redrive` in format 6. */
   readonly replays?: Readonly<Record<string, Item>>
   /** Since format 6: what `drop` wrote in a local cloud for an event that never reached its consumer. */
   readonly droppedMissing?: Item
+  /** Since format 9: the items of a rate limit's table. */
+  readonly rateLimit?: Readonly<Record<string, Item>>
 }
 
 export const NOW = 4_000_000_000_000
@@ -71,40 +80,36 @@ export const recording = (format: number): Recording =>
 export async function tableWith(
   engine: Engine,
   stored: readonly (Item | undefined)[] = [],
+  layout?: Layout,
 ): Promise<EngineTable> {
-  const table = await engine.table()
+  const table = await engine.table(layout)
   for (const Item of stored) await table.client.send(new PutCommand({ TableName: table.tableName, Item }))
   return table
 }
 
-export const changed = (release: Release) =>
-  release.defineEvent('Changed', { version: 1, aggregateType: 'Thing', schema: z.object({ step: z.int() }) })
+export const changed = defineEvent('Changed', {
+  version: 1,
+  aggregateType: 'Thing',
+  schema: z.object({ step: z.int() }),
+})
 
 export const items = async ({ client, tableName }: EngineTable): Promise<Item[]> =>
   (await client.send(new ScanCommand({ TableName: tableName }))).Items ?? []
 
-export const paid = (release: Release, total: z.ZodType) =>
-  release.defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({ total }) })
+export const paid = (total: z.ZodType) =>
+  defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({ total }) })
 export const inCents = z.number().transform((euros) => euros * 100)
 
-export function write(
-  engine: Engine,
-  release: Release,
-  versions: readonly (number | undefined)[],
-): Promise<Item[]> {
+export function write(engine: Engine, versions: readonly (number | undefined)[]): Promise<Item[]> {
   const events = versions.map((aggregateVersion, step) =>
-    changed(release).create({ aggregateId: 'a', aggregateVersion, data: { step } }),
+    changed.create({ aggregateId: 'a', aggregateVersion, data: { step } }),
   )
-  return commit(engine, release, events)
+  return commit(engine, events)
 }
 
-export async function commit(
-  engine: Engine,
-  release: Release,
-  events: readonly current.OutboxEvent[],
-): Promise<Item[]> {
+export async function commit(engine: Engine, events: readonly OutboxEvent[]): Promise<Item[]> {
   const table = await engine.table()
-  const outbox = new release.Outbox({ tableName: table.tableName, client: table.client, source: 'things' })
+  const outbox = new Outbox({ tableName: table.tableName, client: table.client, source: 'things' })
   await outbox.transact((tx) => tx.publish(...events))
   const rows = await items(table)
   return events.flatMap(({ eventId }) => rows.filter(({ sk }) => sk === eventId))
@@ -124,73 +129,105 @@ export function batchOf(rows: readonly Item[], options?: Parameters<typeof sqsEv
   )
 }
 
-export const mailer = (release: Release, { tableName, client }: EngineTable, effect: () => unknown) =>
-  release.createConsumer({
-    name: 'mailer',
-    inbox: { effects: 'outside', tableName, client },
-    events: [release.on(changed(release), effect)],
-  })
+/** The table that a consumer's construct would give it, and its queue. */
+type Deployment = EngineTable & { readonly queueArn?: string }
 
-interface LedgerOptions {
-  readonly start?: 'first' | 'here'
-  /** Its handler throws for this version. */
-  readonly failing?: number
-}
-
-export const ledger = (
-  release: Release,
-  { tableName, client }: EngineTable,
-  handled: unknown[] = [],
-  { start = 'first', failing }: LedgerOptions = {},
-) =>
-  release.createConsumer({
-    name: 'ledger',
-    allEventsOf: 'Thing',
-    inbox: { effects: 'transaction', tableName, client },
-    hold: { start, queueUrl: 'queue', deadLetterQueueUrl: 'dead', deadlineSeconds: 900, retrySeconds: 10 },
-    random: () => 0,
-    events: [
-      release.on(changed(release), ({ aggregateVersion }, _tx) => {
-        if (aggregateVersion === failing) throw new Error('down')
-        handled.push(aggregateVersion)
-      }),
-    ],
-  })
-
-/** The same consumer without `hold`. */
-export const eager = (
-  release: Release,
-  { tableName, client }: EngineTable,
-  effect: (event: Pick<current.ConsumedEvent, 'aggregateVersion' | 'order'>) => unknown = () => undefined,
-) =>
-  release.createConsumer({
-    name: 'ledger',
-    inbox: { effects: 'transaction', tableName, client },
-    events: [release.on(changed(release), async (event, _tx) => void (await effect(event)))],
-  })
-
-/** Runs `work` with the variables of the construct's `retry`, which gives up after a day. */
-export async function withRetry<Result>(work: () => Promise<Result>): Promise<Result> {
+/** Creates a consumer with the variables of its construct. It gives up on a message after a day. */
+function deploy(
+  { tableName, keys, queueArn = 'arn:aws:sqs:us-east-1:111122223333:queue' }: Deployment,
+  create: () => ConsumerHandler,
+  more: Record<string, string | number> = {},
+): ConsumerHandler {
   const variables = {
+    OUTBOX_INBOX_TABLE_NAME: tableName,
+    OUTBOX_INBOX_PARTITION_KEY: keys.partitionKey,
+    OUTBOX_INBOX_SORT_KEY: keys.sortKey ?? '',
     OUTBOX_RETRY_GIVE_UP_SECONDS: 86_400,
     OUTBOX_RETRY_BASE_SECONDS: 10,
     OUTBOX_RETRY_CAP_SECONDS: 900,
     OUTBOX_CONSUMER_RETENTION_SECONDS: 14 * 86_400,
     OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: 1_000,
-    OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: 'arn:aws:sqs:us-east-1:111122223333:queue',
+    OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: queueArn,
     OUTBOX_CONSUMER_QUEUE_URL: 'queue',
     OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: 'dead',
+    ...more,
   }
   for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, String(value))
-  return work().finally(() => vi.unstubAllEnvs())
+  try {
+    return create()
+  } finally {
+    vi.unstubAllEnvs()
+  }
 }
 
+const events = [changed]
+
+export const mailer = (table: Deployment, effect: () => unknown) =>
+  deploy(table, () =>
+    createConsumer(
+      defineConsumer('mailer', { events, effects: 'outside' }),
+      { Changed: effect },
+      { client: table.client },
+    ),
+  )
+
+interface LedgerOptions {
+  readonly order?: 'fromFirst' | 'fromHere'
+  /** Its handler throws for this version. */
+  readonly failing?: number
+}
+
+/** An ordered consumer that adds each event to `handled`, as in `a2`: version 2 of the aggregate `a`. */
+export function ledger(
+  table: Deployment,
+  handled: string[] = [],
+  { order = 'fromFirst', failing }: LedgerOptions = {},
+): ConsumerHandler {
+  const create = () =>
+    createConsumer(
+      defineConsumer('ledger', { events, effects: 'transaction', order }),
+      {
+        Changed: ({ aggregateId, aggregateVersion }, _tx) => {
+          if (aggregateVersion === failing) throw new Error('down')
+          handled.push(`${aggregateId}${aggregateVersion}`)
+        },
+      },
+      { client: table.client, random: () => 0 },
+    )
+  return deploy(table, create, { OUTBOX_HOLD_DEADLINE_SECONDS: 900, OUTBOX_HOLD_RETRY_SECONDS: 10 })
+}
+
+type Effect = (event: Pick<ConsumedEvent, 'aggregateVersion' | 'order' | 'data'>) => unknown
+
+/** The same consumer with `order: 'report'`, so that no event waits. */
+export const eager = (table: Deployment, effect: Effect = () => undefined) =>
+  deploy(table, () =>
+    createConsumer(
+      defineConsumer('ledger', { events, effects: 'transaction', order: 'report' }),
+      { Changed: async (event, _tx) => void (await effect(event)) },
+      { client: table.client },
+    ),
+  )
+
+/** The same consumer without `order`. Only in Lambda does it record that it stores no positions. */
+export const unordered = (table: Deployment) =>
+  deploy(
+    table,
+    () =>
+      createConsumer(
+        defineConsumer('ledger', { events, effects: 'transaction' }),
+        { Changed: (_event, _tx) => undefined },
+        { client: table.client },
+      ),
+    {
+      AWS_LAMBDA_INITIALIZATION_TYPE: 'on-demand',
+      OUTBOX_INBOX_EFFECTS: 'transaction',
+      OUTBOX_CONSUMER_DEFINITION: 'ledger',
+    },
+  )
+
 /** Tries the first row's message again after `giveUpAfter`, and returns what a crash would leave of that try. */
-export async function lateTry(
-  release: Release,
-  table: EngineTable,
-  rows: readonly Item[],
-): Promise<Item | undefined> {
+export async function lateTry(table: EngineTable, rows: readonly Item[]): Promise<Item | undefined> {
   const Records = batchOf(rows.slice(0, 1), {
     attempt: 2,
     sentAt: new Date(NOW - 2 * 86_400_000),
@@ -199,15 +236,13 @@ export async function lateTry(
     messageId: '5b0e7c52-93d1-4f6a-8c27-1e4a9d03b7f8',
   }))
   let tries: Item | undefined
-  const consumer = () =>
-    eager(release, table, async () => {
-      tries = (await items(table)).find(({ outboxItem }) => outboxItem === 'tries')
-    })
-  await withRetry(() => consumer()({ Records }, context))
+  await eager(table, async () => {
+    tries = (await items(table)).find(({ outboxItem }) => outboxItem === 'tries')
+  })({ Records }, context)
   return tries
 }
 
-export const THING = { consumer: 'ledger', aggregateType: 'Thing', aggregateId: 'a' }
+const THING = { consumer: 'ledger', aggregateType: 'Thing', aggregateId: 'a' }
 const [AT, BY] = [new Date(NOW).toISOString(), 'arn:aws:iam::111122223333:user/operator']
 export const DROP = {
   droppedAt: AT,
@@ -230,9 +265,9 @@ export const SKIP = {
 const ONCE = { idempotency: { key: 'alice:1', input: { b: 'text', a: [true, null] } } }
 
 /** Sends the same request each time. It returns `step`, unless it is recognised as a repeat. */
-export function request(release: Release, { tableName, client }: EngineTable, step: number) {
-  return new release.Outbox({ tableName, client, source: 'things' }).transact((tx) => {
-    tx.publish(changed(release).create({ aggregateId: 'a', data: { step } }))
+export function request({ tableName, client }: EngineTable, step: number) {
+  return new Outbox({ tableName, client, source: 'things' }).transact((tx) => {
+    tx.publish(changed.create({ aggregateId: 'a', data: { step } }))
     return { step }
   }, ONCE)
 }

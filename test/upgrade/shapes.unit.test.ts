@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import * as z from 'zod'
 import { readRow } from '../../lib/delivery/pending-row.js'
-import { defineEvent, on } from '../../lib/index.js'
+import { defineConsumer, defineEvent } from '../../lib/index.js'
 import { recordConsumer } from '../../lib/testing/index.js'
 
-// Format 3 added these rows. test/migration/shapes.int.test.ts gives such rows to the relay of 0.2.0.
-const recorded = JSON.parse(readFileSync(new URL('shapes.json', import.meta.url), 'utf8'))
+// Format 3 added these rows.
+const recorded = JSON.parse(readFileSync(new URL('formats/shapes.json', import.meta.url), 'utf8'))
 
 it.each([
   ['flat', { eventId: recorded.flat.sk, aggregateVersion: 1 }],
@@ -22,9 +22,11 @@ it.each([
     aggregateIdPath: 'data.id',
   }
   const seen: unknown[] = []
-  const { deliver } = recordConsumer({
-    events: [on(defineEvent('Placed', options), (event) => seen.push(event))],
+  const consumer = defineConsumer('Audit', {
+    events: [defineEvent('Placed', options)],
+    effects: 'repeatable',
   })
+  const { deliver } = recordConsumer(consumer, { Placed: (event) => void seen.push({ ...event }) })
 
   await deliver({ id: 'from-eventbridge', 'detail-type': type, time, detail: JSON.parse(detail) } as never)
 

@@ -1,18 +1,19 @@
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { packageManifest } from '../../lib/util/package-manifest.js'
-import { RELEASES, recorded } from '../support/earlier-releases.js'
+import { LAST_RELEASE, RELEASES, recorded } from '../support/earlier-releases.js'
 
-it('every release in the changelog is recorded, so later code is tested against it', () => {
+it("the changelog's newest release is the one that the upgrade is tested from", () => {
   const changelog = readFileSync(new URL('../../CHANGELOG.md', import.meta.url), 'utf8')
-  const versions = [...changelog.matchAll(/^## \[(\d.*?)\]/gm)].map(([, version]) => version)
-  expect(versions.reverse()).toEqual(RELEASES)
+  // A changelog that has only unreleased changes belongs to a -dev version, which the next test checks.
+  const [, newest = LAST_RELEASE] = /^## \[(\d.*?)\]/m.exec(changelog) ?? []
+  expect(newest).toBe(LAST_RELEASE)
 })
 
 it("the package's version is the newest release, or the -dev version of one that does not exist yet", () => {
   const { version } = packageManifest()
   if (version.endsWith('-dev')) expect(RELEASES).not.toContain(version.replace(/-dev$/, ''))
-  else expect(version).toBe(RELEASES.at(-1))
+  else expect(version).toBe(LAST_RELEASE)
 })
 
 it('each release has recorded a commit of its own', () => {

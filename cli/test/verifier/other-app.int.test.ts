@@ -1,4 +1,4 @@
-// An outbox that 0.6.0 deployed, whose only consumer is in another app. Each test continues where the one before ended.
+// An outbox that the last release deployed, whose only consumer is in another app. Each test continues where the one before ended.
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DisableRuleCommand, EventBridgeClient } from '@aws-sdk/client-eventbridge'
@@ -52,7 +52,7 @@ const post = (roleName?: string) =>
     consumer.grantVerify(new ManagedPolicy(stack, 'VerifyPolicy', { roles }))
   })
 
-const released = shop(await releaseConstructs('0.6.0'), true)
+const released = shop(await releaseConstructs(), true)
 const cloud = await startEnforcedCloud({ assembly: released })
 const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const events = new EventBridgeClient(cloud.clientConfig)
@@ -91,7 +91,7 @@ it('lets no other role write the checkpoint, whatever that role was granted', as
   careless.destroy()
 })
 
-it('rolls back to the template of 0.6.0, whose nightly check still finds the loss', async () => {
+it('rolls back to the last release, whose nightly check still finds the loss', async () => {
   await cloud.deploy(released)
   expect(await runVerifier(cloud)).toEqual({ events: 1, missing: 1, completed: true, unchecked: [] })
 })

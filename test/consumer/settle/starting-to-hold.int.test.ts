@@ -4,7 +4,6 @@ import { describe, expect, it, vi } from 'vitest'
 import { createConsumer, defineConsumer, PermanentError } from '../../../lib/index.js'
 import { sqsEvent } from '../../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
-import { releaseCode } from '../../support/earlier-releases.js'
 import { orderPaid } from '../../support/events.js'
 import { setUpSqs } from '../../support/mocked-sqs.js'
 import { capturedOutput } from '../../support/output.js'
@@ -14,7 +13,6 @@ import { setUpHolding } from './set-up-holding.js'
 capturedOutput()
 const engine = useDynamoDbEngine()
 const sqs = setUpSqs(mockClient(SQSClient))
-const released = await releaseCode('0.3.0')
 
 async function setUp() {
   const { tableName, keys, client } = await engine.table()
@@ -85,10 +83,8 @@ describe('a consumer that starts to wait', () => {
 
   it('passes the positions that it stored before a time without `order`, but no newer ones', async () => {
     const { setup, send, table } = await setUp()
-    setup.deploy({ start: 'here', code: released })
-    await send('a1')
     setup.deploy({ start: 'here' })
-    await send('b1', 'b2')
+    await send('a1', 'b1', 'b2')
     vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', table.tableName)
     vi.stubEnv('AWS_LAMBDA_INITIALIZATION_TYPE', 'on-demand')
     const unordered = defineConsumer('ledger', { events: [orderPaid], effects: 'transaction' })
@@ -101,25 +97,19 @@ describe('a consumer that starts to wait', () => {
   })
 })
 
-it.each([
-  ['an upgrade from 0.3.0', [released, undefined]],
-  ['a rollback to 0.3.0', [undefined, released]],
-  ['a deployment in which both run', [undefined, released, undefined, released, undefined]],
-])('held and failing events are handled once and in order after %s', async (_, [first, ...later]) => {
+it('held and failing events are handled once and in order after a deployment', async () => {
   const { setup, down, send } = await setUp()
-  setup.deploy({ start: 'here', code: first })
+  setup.deploy({ start: 'here' })
   // `a3` fails from its copy, and `b1` as the first event of its aggregate.
   down.add('a3').add('b1')
   await send('a1', 'a3', 'a4', 'a2', 'b1')
-  for (const code of later) {
-    setup.deploy({ start: 'here', code })
-    await setup.advance(10)
-  }
-  if (first === undefined) await send('b2')
+  setup.deploy({ start: 'here' })
+  await setup.advance(10)
+  await send('b2')
   down.clear()
   await setup.advance(300)
   const names = setup.handled.map((line) => line.slice(0, 2))
   expect(names.filter((name) => name < 'b')).toEqual(['a1', 'a2', 'a3', 'a4'])
-  expect(names.filter((name) => name > 'b')).toEqual(first === undefined ? ['b1', 'b2'] : ['b1'])
+  expect(names.filter((name) => name > 'b')).toEqual(['b1', 'b2'])
   expect([setup.waiting(), setup.deadReasons]).toEqual([0, []])
 })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { normaliseRows, normaliseTemplate } from '../../../scripts/record-release/normalise.js'
+import { normaliseRows } from '../../../scripts/record-release/normalise.js'
 import { recordRows } from '../../../scripts/record-release/record-rows.js'
 import { recorded } from '../../support/earlier-releases.js'
 
@@ -20,13 +20,4 @@ describe('normaliseRows', () => {
   ])('keeps a change of %s', (_, before, after) => {
     expect(normaliseRows(rows.replace(before, after))).not.toBe(normaliseRows(rows))
   })
-})
-
-it("normaliseTemplate hides a change of the functions' code, but keeps a change of a logical ID", () => {
-  const template = recorded('0.1.0', 'template.json')
-  const rebuilt = template.replaceAll(/("S3Key": ")\w{4}/g, '$1ffff')
-  expect(rebuilt).not.toBe(template)
-  expect(normaliseTemplate(rebuilt)).toBe(normaliseTemplate(template))
-  const renamed = template.replaceAll(/PlainTable[\dA-F]{8}/g, 'PlainTable00000000')
-  expect(normaliseTemplate(renamed)).not.toBe(normaliseTemplate(template))
 })

@@ -1,11 +1,9 @@
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 /** Lists the test files of a checkout, as paths such as `test/relay/relay.unit.test.ts`. */
 export function testFiles(root: string): string[] {
-  // Earlier releases have only the first folder.
-  const folders = ['test', 'cli/test', 'local/test'].filter((folder) => existsSync(join(root, folder)))
-  return folders.flatMap((folder) =>
+  return ['test', 'cli/test', 'local/test'].flatMap((folder) =>
     readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
       .filter((path) => path.endsWith('.test.ts'))
       .map((path) => `${folder}/${path.replaceAll('\\', '/')}`),
@@ -19,7 +17,7 @@ export function needsOwnProcess(file: string): boolean {
   return leavesMock || /vi\.(mock|resetModules)\(/.test(code)
 }
 
-/** Whether a test runs git, or loads an earlier release's code from the history. A ZIP of the repository has neither. */
+/** Whether a test runs git, or loads the last release's code from the history. A ZIP of the repository has neither. */
 export function needsGit(file: string): boolean {
   const code = readFileSync(file, 'utf8')
   const [, imported = ''] = /\{([^}]+)\} from '.+\/earlier-releases\.js'/.exec(code) ?? []

@@ -1,7 +1,7 @@
 import { ListRulesCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge'
 import { mockClient } from 'aws-sdk-client-mock'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { RELEASES, recorded } from '../../../../../test/support/earlier-releases.js'
+import { LAST_RELEASE, recorded } from '../../../../../test/support/earlier-releases.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import { findConsumers, namedConsumer } from '../../../../commands/shared/deployment/find-consumers.js'
@@ -77,8 +77,8 @@ it('does not guess between two consumers with one name', async () => {
   )
 })
 
-it.each(RELEASES)('recognises the rules that %s deployed', async (release) => {
-  const { Resources } = JSON.parse(recorded(release, 'template.json'))
+it('recognises the rules that the last release deployed', async () => {
+  const Resources = JSON.parse(recorded(LAST_RELEASE, 'resources.json')).stacks.Shop
   const Rules = Object.keys(Resources)
     .filter((id) => Resources[id].Type === 'AWS::Events::Rule')
     .map((Name) => ({ Name, Description: Resources[Name].Properties.Description }))
