@@ -21,15 +21,15 @@ export interface InboxState {
   readonly isHandled: boolean
   /** The highest position that the consumer has handled for the aggregate. */
   readonly highest?: Position
-  /** When `highest` last changed, in milliseconds since the epoch. Only recorded with `hold`. */
+  /** When `highest` last changed, in milliseconds since the epoch. Only an ordered consumer records it. */
   readonly movedAt?: number
-  /** When a consumer with `hold` stored `highest`, if that is known. Unlike `movedAt`, a first event sets this too. */
+  /** When an ordered consumer stored `highest`, if that is known. Unlike `movedAt`, a first event sets this too. */
   readonly storedAt?: number
   readonly mark?: PositionMark
 }
 
 /**
- * - `unheld`: a consumer without `hold` stored the position, and may never have received the events that follow.
+ * - `unheld`: a consumer that was not ordered stored the position, and may never have received the events that follow.
  * - `unstarted`: nothing is handled yet. The position is just before an event that has failed.
  */
 export type PositionMark = 'unheld' | 'unstarted'

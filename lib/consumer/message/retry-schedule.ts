@@ -41,7 +41,7 @@ const AFTER_ERROR = { seconds: 60, untilAge: 24 * 60 * 60, surplus: 5 } as const
 
 /** A message's failures and crashes so far. Times are milliseconds since the epoch. */
 export interface RetryState {
-  /** Only counted with `hold` or a rate limit. */
+  /** Only counted in an ordered consumer, or with a rate limit. */
   readonly failures?: number
   readonly firstFailedAt?: number
   /** When the held copy may run again. Absent once the message itself has failed, because only the message retries then. */

@@ -97,8 +97,19 @@ describe('an early event', () => {
     const fifo = sqsEvent([eventBridgeEvent(payment('o', 1)).detail], { queueName: 'orders.fifo' })
     await expect(setup.handler(fifo)).rejects.toMatchObject({
       code: 'INVALID_CONFIGURATION',
-      details: { path: 'hold' },
+      details: { path: 'order' },
     })
+  })
+
+  it('is left to a second queue that has delivered it, and is logged once it is stuck', async () => {
+    const setup = await setUp('fromFirst')
+    const sentAt = new Date(Date.now() - 600_000)
+    const message = sqsEvent([eventBridgeEvent(payment('o', 5))], { queueName: 'other', sentAt })
+
+    expect(await setup.handler(message)).toEqual(failed)
+
+    expect(sqs.calls()).toEqual([])
+    expect(JSON.stringify(output())).toContain('An aggregate is stuck')
   })
 
   it('stays in the queue when the dead-letter queue is down', async () => {
