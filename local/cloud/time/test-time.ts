@@ -14,7 +14,7 @@ export interface TestTime {
   readonly pause: () => () => void
 }
 
-/** The tests of earlier releases load this file twice: from the source, and as part of the build. */
+/** The last release's programs load this file twice: from the source, and as part of the build. */
 const CURRENT = Symbol.for(KEY)
 const globals = globalThis as { [CURRENT]?: TestTime }
 
