@@ -5,7 +5,7 @@ import type { IConstruct } from 'constructs'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it, vi } from 'vitest'
 import { isRecord } from '../../local/cloud/core/json.js'
-import { findingsIn } from './company/findings.js'
+import { findingsIn } from '../support/cdk/nag-findings.js'
 import { DEPLOYMENTS } from './deployments.js'
 
 interface Finding {
