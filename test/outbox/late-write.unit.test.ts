@@ -117,7 +117,7 @@ describe("a deployed handler's late call", () => {
     stubRetryVariables()
     vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
     const table = { tableName: 'inbox', keys: { partitionKey: 'pk', sortKey: 'sk' } }
-    const { client } = new RecordedTable({ ...table, checksKeys: true, hasInbox: true, marshallOptions: {} })
+    const { client } = new RecordedTable({ ...table, hasInbox: true, marshallOptions: {} })
     const kept: Transaction[] = []
     const handler = createConsumer(stock, { OrderPaid: (_, tx) => void kept.push(tx) }, { client })
     await handler(eventBatch(...events))

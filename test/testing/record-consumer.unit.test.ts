@@ -32,7 +32,7 @@ describe('recordConsumer', () => {
   it("provides a handler for Lambda's batches", async () => {
     const { handler, writes, deadLetters, failNext } = recordConsumer(shipping, handlers)
     failNext(new Error('throttled'))
-    const payments = ['o-1', 'o-2'].map((id) => eventBridgeEvent(payment(id)))
+    const payments = ['o-1', 'o-2'].map((id) => eventBridgeEvent(payment(id, 1)))
     const response = await handler(sqsEvent(['no JSON', ...payments]))
     expect(response).toEqual({ batchItemFailures: [{ itemIdentifier: 'message-1' }] })
     expect(deadLetters).toHaveLength(1)
@@ -44,7 +44,7 @@ describe('recordConsumer', () => {
     const { deliver, events } = recordConsumer(shipping, () => ({
       OrderPaid: (_, tx) => tx.publish(cancelled()),
     }))
-    const paid = payment('o-1')
+    const paid = payment('o-1', 1)
     await deliver(paid, paid)
     expect(events).toMatchObject([{ eventType: 'OrderCancelled', metadata: { causationId: paid.eventId } }])
   })
@@ -56,7 +56,7 @@ describe('recordConsumer', () => {
       { OrderPaid: (_, tx) => tx.put(write) },
       { source: undefined },
     )
-    await deliver(payment('o-1'))
+    await deliver(payment('o-1', 1))
     expect(writes).toMatchObject([put('x')])
   })
 
@@ -73,7 +73,7 @@ describe('recordConsumer', () => {
 
   it("accepts events from recordOutbox, and records writes whose key looks like the inbox's", async () => {
     const writer = recordOutbox()
-    await writer.outbox.transact((tx) => tx.publish(payment('INBOX#ann')))
+    await writer.outbox.transact((tx) => tx.publish(payment('INBOX#ann', 1)))
     const { deliver, writes } = recordConsumer(shipping, handlers)
     await deliver(...writer.events)
     expect(writes).toMatchObject([{ Put: { Item: { pk: 'INBOX#ann' } } }])
@@ -83,7 +83,7 @@ describe('recordConsumer', () => {
     const send = vi.fn().mockRejectedValueOnce(new Error('no mail'))
     const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
     const { deliver, failNext } = recordConsumer(mail, { OrderPaid: () => send() })
-    const paid = payment('o-1')
+    const paid = payment('o-1', 1)
     await expect(deliver(paid)).rejects.toThrow('no mail')
     failNext(new Error('no record'))
     await expect(deliver(paid)).rejects.toThrow('no record')

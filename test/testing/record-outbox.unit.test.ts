@@ -110,16 +110,17 @@ describe('recordOutbox', () => {
   })
 
   it.each([{ PK: 'ORDER#1', SK: 'ORDER' }, { pk: 'ORDER#1' }, { id: 7 }])(
-    'accepts any key names if you pass no `keys`: %o',
+    'rejects keys other than `pk` and `sk` if you pass no `keys`: %o',
     async (Key) => {
       const { outbox, events, writes } = recordOutbox()
-      await outbox.transact((tx) => tx.put({ Item: { ...Key, total: 5 } }))
-      await outbox.transact((tx) => {
+      const put = outbox.transact((tx) => tx.put({ Item: { ...Key, total: 5 } }))
+      await expect(put).rejects.toThrow('`actions[0].Item')
+      const deletion = outbox.transact((tx) => {
         tx.delete({ Key })
         tx.publish(thing('1'))
       })
-      expect(writes).toMatchObject([{ Put: { Item: Key } }, { Delete: { Key } }])
-      expect(events).toHaveLength(1)
+      await expect(deletion).rejects.toThrow('`actions[0].Key')
+      expect([writes, events]).toEqual([[], []])
     },
   )
 
@@ -141,7 +142,13 @@ describe('recordOutbox', () => {
 
   it('records a number that neither `number` nor `bigint` can hold', async () => {
     const { outbox, writes } = recordOutbox()
-    const Item = { pk: 'a', exact: NumberValue.from('12345678901234567890.5'), big: 10n ** 30n, small: 0.1 }
+    const Item = {
+      pk: 'a',
+      sk: 'a',
+      exact: NumberValue.from('12345678901234567890.5'),
+      big: 10n ** 30n,
+      small: 0.1,
+    }
     await outbox.transact((tx) => tx.put({ Item }))
     expect(writes).toMatchObject([{ Put: { Item } }])
   })

@@ -2,6 +2,10 @@ import { describe, expect, it } from 'vitest'
 import { defineConsumer, deliveryOf, PermanentError, RetryLaterError } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
+import { emittedWarnings } from '../support/output.js'
+
+// The handlers suit both inboxes, so they take no `tx`, which gets a warning.
+emittedWarnings()
 
 describe.each(['transaction', 'outside'] as const)("a recorded consumer with the inbox '%s'", (effects) => {
   const event = payment('a')
