@@ -7,8 +7,12 @@ import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { Outbox } from 'serverless-outbox'
-import type { RateLimitProps, TransactionalOutbox, TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import * as todaysConstructs from 'serverless-outbox/cdk'
+import {
+  RateLimit,
+  type RateLimitProps,
+  TransactionalOutbox,
+  type TransactionalOutboxProps,
+} from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, expect } from 'vitest'
 import { awsClients } from '../../../cli/commands/shared/aws/clients.js'
 import { queueDepth } from '../../../cli/commands/shared/aws/queues.js'
@@ -39,27 +43,24 @@ interface Shop {
   /** Of the consumers' functions. @default 15 minutes */
   readonly timeout?: Duration
   readonly outbox?: TransactionalOutboxProps
-  /** An earlier release's constructs, and the folder of the consumers' bundle. @default - today's */
-  readonly release?: { readonly constructs: typeof todaysConstructs; readonly code: string }
 }
 
 function synth(
   outdir: string,
-  todaysCode: string,
-  { limit, consumers, timeout = Duration.minutes(15), outbox: props, release }: Shop,
+  code: string,
+  { limit, consumers, timeout = Duration.minutes(15), outbox: props }: Shop,
 ): string {
-  const { constructs, code } = release ?? { constructs: todaysConstructs, code: todaysCode }
   const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
   const shop = new Stack(app, 'Shop')
   const sweeper = { interval: Duration.hours(1) }
-  const outbox = new constructs.TransactionalOutbox(shop, 'Outbox', {
+  const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
     compact: true,
     monitoring: false,
     sweeper,
     ...props,
   })
-  const rateLimit = limit && new constructs.RateLimit(shop, 'Provider', limit)
+  const rateLimit = limit && new RateLimit(shop, 'Provider', limit)
   for (const [name, { effects, fifo, compact, giveUpAfter, hasOwnQueue, isInTeam }] of Object.entries(
     consumers,
   )) {
