@@ -163,7 +163,8 @@ it('alarms fire while a queue refuses events, and the undelivered queue gets the
     await cloud.clock.advance('4m')
     for (const name of await firingAlarms()) fired.add(name)
   }
-  expect([...fired].filter((name) => !name.endsWith('dead-letters')).sort()).toEqual([
+  // The failing event of an earlier test has raised those that are left out.
+  expect([...fired].filter((name) => !/(dead-letters|consumer-failing)$/.test(name)).sort()).toEqual([
     'Ordered consumer-undelivered',
     'Ordered subscriber-backlog',
     'Picky subscriber-backlog',
