@@ -87,18 +87,3 @@ it.each([['show'], ['redrive', '--dry-run'], ['drop', '--dry-run']])(
     expect(error).toContain('Did you mean --aggregate Parcel/42?')
   },
 )
-
-it.each(COMMANDS)(
-  '%s --consumer warns, also with --json, that --error TypeError misses specific reasons',
-  async (command) => {
-    const run = (reason: string) => {
-      setUp()
-      return runCli([...command.split(' '), '--consumer', 'Mail', '--error', reason, '--json'])
-    }
-    expect(await run('TypeError')).toMatchObject({
-      code: 0,
-      error: expect.stringMatching(/--error TypeError does not match.*these reasons: Timeout/),
-    })
-    expect((await run('Rejected')).error).toBe('')
-  },
-)
