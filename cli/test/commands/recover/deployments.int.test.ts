@@ -28,7 +28,7 @@ import { setUpVersions, type Version } from './set-up.js'
 useShortPolls()
 
 const synth = await setUpVersions()
-const cloud = await startEnforcedCloud({ assembly: synth({ isDown: true }) })
+const cloud = await startEnforcedCloud({ assembly: synth({ bucketName: 'shop-first-letters', isDown: true }) })
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const sqs = new SQSClient(cloud.clientConfig)
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })
@@ -106,7 +106,7 @@ const first = {
 }
 let found: Finding[] = []
 
-it('finds the waiting events, dead letters and kept letters after `fifo` is added', async () => {
+it('finds the waiting events, dead letters and kept letters after `fifo` is added and the bucket renamed', async () => {
   await publish('shop', ...[3, 1, 4, 2].map((version) => eventOf('a', version)), eventOf('bad', 1))
   const body = JSON.stringify(eventBridgeEvent(eventOf('kept', 1), { source: 'shop' }))
   const letter = { messageId: randomUUID(), sentAt: new Date().toISOString(), body, attributes: {} }

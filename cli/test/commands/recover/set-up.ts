@@ -5,6 +5,7 @@ import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, StreamViewType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
+import type { CfnBucket } from 'aws-cdk-lib/aws-s3'
 import { Construct } from 'constructs'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll } from 'vitest'
@@ -17,6 +18,8 @@ export interface Version {
   readonly id?: string
   readonly consumerName?: string
   readonly fifo?: boolean
+  /** A new name replaces the consumer's dead-letter bucket. */
+  readonly bucketName?: string
   readonly isOrdered?: boolean
   readonly isDown?: boolean
   readonly source?: string
@@ -77,6 +80,8 @@ function addStacks(app: App, version: Version, code: string): void {
   const consumer = isOrdered
     ? outbox.addConsumer(orderedBooks, props)
     : outbox.addConsumer(books, { ...props, fifo })
+  const bucket = consumer.deadLetterBucket.node.defaultChild as CfnBucket
+  bucket.bucketName = version.bucketName
 
   const role = (name: string) => addFunction(shop, name)
   const [operator, recoverer, restricted, eraser] = [

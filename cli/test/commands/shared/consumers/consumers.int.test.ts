@@ -61,7 +61,7 @@ const setup = await setUpCliCloud({}, (shop, outbox) => {
   // Its handler does not use `createConsumer`, so SQS moves a failed event to the dead-letter queue.
   const plainQueue = plain.queue.node.defaultChild as CfnResource
   plainQueue.addPropertyOverride('RedrivePolicy.maxReceiveCount', 1)
-  const mail = outbox.addConsumer(defineConsumer('Mail', { events: [otherEvent], effects: 'outside' }), {
+  const mail = outbox.addConsumer(defineConsumer('Mail', { events: [otherEvent], effects: 'transaction' }), {
     scope: post,
     handler: addFunction(post, 'MailHandler', code),
     fifo: true,
@@ -174,7 +174,7 @@ describe('with a FIFO consumer in another stack', () => {
     const { out } = await outbox('doctor', 'Replayer')
     const lines = out.match(/^\w+ +(guarantee|other rules) .*/gm)?.map((line) => line.replace(/ +/g, ' '))
     expect(lines).toEqual([
-      'warning guarantee Mail: an effect repeats only after a crash, an error or a timeout; retried for 1 day; dead letters are kept; alarms notify nobody',
+      'warning guarantee Mail: writes through `tx` happen once; retried for 1 day; dead letters are kept; alarms notify nobody',
       'warning guarantee Plain: effects can repeat (no inbox); retried for 1 day; dead letters are kept; alarms notify nobody',
       expect.stringMatching(/^warning other rules direct invokes \S+ directly: .* an event is lost after/),
     ])
@@ -267,7 +267,8 @@ describe('with a FIFO consumer in another stack', () => {
 it('drop deletes a dead letter that SQS has moved only after recording it', async () => {
   const { eventId } = await write('poison')
   await cloud.quiet()
-  await cloud.clock.advance('30s')
+  // SQS moves the message once its visibility timeout has ended.
+  await cloud.clock.advance('3m')
   const repair = cloud.faults.inject({
     service: 'dynamodb',
     operation: 'PutItem',
