@@ -28,7 +28,9 @@ import { setUpVersions, type Version } from './set-up.js'
 useShortPolls()
 
 const synth = await setUpVersions()
-const cloud = await startEnforcedCloud({ assembly: synth({ bucketName: 'shop-first-letters', isDown: true }) })
+const cloud = await startEnforcedCloud({
+  assembly: synth({ bucketName: 'shop-first-letters', isDown: true }),
+})
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const sqs = new SQSClient(cloud.clientConfig)
 const s3 = new S3Client({ ...cloud.clientConfig, forcePathStyle: true })

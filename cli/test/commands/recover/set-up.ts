@@ -91,7 +91,7 @@ function addStacks(app: App, version: Version, code: string): void {
     role('Eraser'),
   ]
   for (const owner of [outbox, consumer, mail]) {
-    for (const one of [operator, recoverer, restricted]) owner.grantOperate(one)
+    for (const one of [operator, recoverer, restricted, eraser]) owner.grantOperate(one)
     for (const one of [eraser, restricted]) owner.grantErase(one)
   }
   for (const owner of [outbox, consumer]) owner.grantRecover(recoverer)
