@@ -5,7 +5,7 @@ import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { App, CfnOutput, Stack } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
-import { Outbox } from 'serverless-outbox'
+import { defineConsumer, Outbox } from 'serverless-outbox'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import type { DeployOptions, LocalCloud, ResourceChange } from 'serverless-outbox/local'
 import { onTestFinished } from 'vitest'
@@ -63,7 +63,8 @@ export class Assemblies {
         handler: 'index.handler',
         code: Code.fromAsset(code),
       })
-      const { queue } = outbox.addConsumer(name, { events: [thingHappened], handler, ...props })
+      const consumer = defineConsumer(name, { events: [thingHappened], effects: 'repeatable' })
+      const { queue } = outbox.addConsumer(consumer, { handler, ...props })
       new CfnOutput(stack, `${name}Queue`, { value: queue.queueUrl })
     }
     app.synth()
