@@ -1,4 +1,4 @@
-/** Finds the transforms that may have run twice. The answers only decide on a warning, and never change a value. */
+/** Finds the transforms that may have run twice. The consumer refuses such an event, and never changes a value for it. */
 import { isDeepStrictEqual } from 'node:util'
 import { type Change, changesOf, isJson, isSame, kindOf, valueAt, withValues } from './changes.js'
 import type { Reading } from './guess-transforms.js'
