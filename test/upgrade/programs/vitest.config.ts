@@ -8,9 +8,12 @@ import { checkOutPrograms } from './check-out-programs.js'
 /** The release's own tests of its docs and examples. Its tests of the package don't run. */
 const PROGRAMS = [
   'test/docs/{code-blocks,guide-shop,minimal-example,s3-sample,shared-item}.int.test.ts',
-  'test/examples/**/*.test.ts',
+  'test/examples/*.int.test.ts',
   'test/{other-libraries,recipes}/*.int.test.ts',
 ]
+
+/** These run an example's own code with mocked clients, so each needs its own process. */
+const MOCKED_EXAMPLES = ['test/examples/**/*.unit.test.ts']
 
 /** These take minutes. A whole run of .ci/run sets the variable, and leaves them to its step `before-release`. */
 const PATTERNS = process.env['SKIP_REPEATS'] === '1' ? [] : ['test/patterns/*.int.test.ts']
@@ -29,22 +32,29 @@ const here = (path: string): string => fileURLToPath(new URL(path, import.meta.u
 const root = checkOutPrograms()
 process.once('exit', () => rmSync(root, { recursive: true, force: true }))
 
+const settings = {
+  root,
+  provide: { releaseFolder: root },
+  setupFiles: [here('enter-release.ts'), ...SET_UPS.map((name) => `test/support/runner/${name}.ts`)],
+  // The release's folder has a new path each time, so no cached bundle would be used again.
+  env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
+  execArgv: main.test?.execArgv,
+  // Node loads the build itself, as it does from a user's node_modules.
+  server: { deps: { external: [here('../../../dist/')] } },
+  maxWorkers: 2,
+  ...TIMEOUTS,
+}
+
+const include = [here('examples.release.ts'), ...PROGRAMS, ...PATTERNS]
+
 const config: ViteUserConfig = defineConfig({
   test: {
-    root,
-    include: [here('examples.release.ts'), ...PROGRAMS, ...PATTERNS],
-    provide: { releaseFolder: root },
-    setupFiles: [here('enter-release.ts'), ...SET_UPS.map((name) => `test/support/runner/${name}.ts`)],
-    // The release's folder has a new path each time, so no cached bundle would be used again.
-    env: { ...main.test?.env, OUTBOX_BUNDLE_CACHE: 'off' },
-    execArgv: main.test?.execArgv,
-    // Node loads the build itself, as it does from a user's node_modules.
-    server: { deps: { external: [here('../../../dist/')] } },
     reporters: main.test?.reporters,
     outputFile: main.test?.outputFile,
-    isolate: false,
-    maxWorkers: 2,
-    ...TIMEOUTS,
+    projects: [
+      { test: { ...settings, name: 'programs', include, isolate: false } },
+      { test: { ...settings, name: 'mocked-examples', include: MOCKED_EXAMPLES } },
+    ],
   },
 })
 
