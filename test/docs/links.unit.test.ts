@@ -47,12 +47,12 @@ describe('links in the docs', () => {
     expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([])
   })
 
-  it('the indexes of the three books list every page, except the steps of older releases', () => {
+  it('the indexes of the three books list every page', () => {
     const listed = INDEXES.flatMap((index) =>
       parsePage(index).links.map((link) => posix.join(dirname(index), link)),
     )
     const pages = PAGES.filter((path) => path.startsWith('docs/') && !OUTSIDE_THE_BOOKS.test(path))
-    expect(pages.filter((path) => !listed.includes(path))).toEqual(['docs/older-releases.md'])
+    expect(pages.filter((path) => !listed.includes(path))).toEqual([])
   })
 })
 
