@@ -203,7 +203,8 @@ it("warns about the outbox's stack's consumers of other events, and about an old
   await cloud.clock.advance('6m')
   const { code, text } = await run('Operator', 'Shop', 'doctor')
   expect(code, text).toBe(0)
-  expect(text).toMatch(/^warning firing alarms \S*Mail\S* is firing/)
+  expect(text).toMatch(/^warning firing alarms \S*Audit\S* is firing/)
+  expect(text).toMatch(/^warning firing alarms \S*Mail\S* is firing/m)
   expect(text).toMatch(
     /warning connections No enabled rule .* to Mail.*\n.*`outbox verify --resend --since <[^>]+>` on the publisher's/,
   )
