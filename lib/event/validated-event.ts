@@ -1,5 +1,6 @@
 import { isObject } from '../util/guards.js'
 import { isPlainObject } from '../util/json.js'
+import { sharedState } from '../util/shared-state.js'
 import type { EventDefinition, OutboxEvent } from './event-types.js'
 import type { FieldHashes } from './second-run.js'
 
@@ -19,14 +20,25 @@ export interface Findings {
   readonly source?: string
   /** The ID of the input's `cause`. It is null for `cause: null`. */
   readonly causeId?: string | null
+  /** Its place among the events that this process has created, from 1. */
+  readonly serial?: number
+}
+
+function created(): { count: number } {
+  return sharedState('created events', () => ({ count: 0 }))
+}
+
+export function countCreatedEvents(): number {
+  return created().count
 }
 
 /** Marks an event as one that its definition has validated. */
 export function markValidated<Event extends OutboxEvent>(event: Event, findings: Findings): Event {
-  return Object.freeze(Object.defineProperty(event, VALIDATED, { value: findings }))
+  const value = { ...findings, serial: findings.serial ?? ++created().count }
+  return Object.freeze(Object.defineProperty(event, VALIDATED, { value }))
 }
 
-/** Empty for a copy of an event, and for an event from an older copy of this package. */
+/** Empty for a copy of an event. */
 export function findingsOf(event: OutboxEvent): Findings {
   const findings: unknown = Reflect.get(event, VALIDATED)
   return isPlainObject(findings) ? findings : {}
