@@ -5,7 +5,7 @@ import type { OutboxEvent } from '../event/event-types.js'
 import { sharedState } from '../util/shared-state.js'
 import { handlerTransactions } from './action-names.js'
 import { AddedAction } from './added-action.js'
-import { warnOfFailedReads, warnOfOtherTable } from './read-mistakes.js'
+import { assertNoFailedRead, warnOfOtherTable } from './read-mistakes.js'
 import type { Read, ReadSet } from './read-set.js'
 import type { TransactItem } from './transact-item.js'
 
@@ -44,6 +44,11 @@ export class TransactionState {
     return this.readSet?.reads ?? []
   }
 
+  /** Whether it has writes or events, and not only checks. */
+  get hasChanges(): boolean {
+    return this.events.length > 0 || this.actions.some(({ ConditionCheck }) => ConditionCheck === undefined)
+  }
+
   /** @param method is the name that errors give the call */
   add(kind: keyof TransactItem, action: Action, method: string): void {
     this.actions.push({ [kind]: action })
@@ -52,7 +57,8 @@ export class TransactionState {
 
   /**
    * Replaces the actions with copies, so that the caller can no longer change them.
-   * @throws OutboxError INVALID_CONFIGURATION if an object was added twice with different content
+   * @throws OutboxError INVALID_CONFIGURATION or TRANSACTION_TOO_LARGE if an action has changed, or cannot be stored whole
+   * @throws the error of a failed read, if its item is written without a condition
    * @throws OutboxError NO_TRANSACTION if a read is pending
    */
   seal(): void {
@@ -62,7 +68,7 @@ export class TransactionState {
     for (const [index, { kind, action }] of this.#added.entries())
       actions[index] = { [kind]: action.seal(index, handler) }
     if (readSet && this.hasOmittedTable) warnOfOtherTable(readSet.reads, actions, this.#defaultTable)
-    if (readSet) warnOfFailedReads(readSet.failed, actions)
+    if (readSet) assertNoFailedRead(readSet.failed, actions)
     this.isSealed = true
   }
 }

@@ -1,0 +1,73 @@
+// With `attempts`, the callback runs again. But an object from outside it stays as the earlier run has left it:
+//
+// - A cache in front of `tx.get`, such as a DataLoader, returns the copy that the earlier run has read, and perhaps
+//   changed. The rerun does not call `tx.get`, so nothing would guard its put.
+// - An aggregate hands out its events only once, as with `pullEvents()`. The rerun would save it without them.
+//
+// Such a rerun does not commit. No further run follows, because it would meet the same object.
+
+import { isOutboxError, OutboxError } from '../errors.js'
+import type { OutboxEvent } from '../event/event-types.js'
+import { findingsOf } from '../event/validated-event.js'
+import { warnOnce } from '../util/warn-once.js'
+import type { Read } from './read-set.js'
+import { type TransactItem, targets } from './transact-item.js'
+import type { TransactionState } from './transaction-state.js'
+
+// A registered symbol, because a consumer's outbox can come from another copy of this package.
+const IS_USED_UP = Symbol.for('serverless-outbox.is-used-up')
+
+/** @throws OutboxError CONFLICT if this run puts an item that only an earlier run has read */
+export function assertNoCachedRead(
+  earlierReads: readonly Read[],
+  { reads, actions }: TransactionState,
+): void {
+  if (earlierReads.length === 0) return
+  const isCached = (action: TransactItem): boolean =>
+    earlierReads.some((read) => targets(action, read)) && !reads.some((read) => targets(action, read))
+  if (actions.some((action) => action.Put && isCached(action)))
+    throw usedUp(
+      'put an item that only its earlier run had read; nothing was written. If a cache such as a DataLoader is in ' +
+        "front of `tx.get`, create that cache inside the transaction's function. Otherwise read the item in each run",
+    )
+}
+
+/**
+ * An event that the callback has created itself may rightly be missing, because the rerun has read new data. But it may
+ * also have been made from what an outside object has handed out, so a rerun without any event gets a warning.
+ *
+ * @param createdBefore the number of events that this process had created when `transact` was called
+ * @throws OutboxError CONFLICT if an earlier run has published an event from outside the callback, and this one does not
+ */
+export function assertNoLostEvent(
+  earlierEvents: readonly OutboxEvent[],
+  { events, hasChanges }: TransactionState,
+  createdBefore: number,
+): void {
+  if (earlierEvents.length === 0 || !hasChanges) return
+  const isFromOutside = (event: OutboxEvent): boolean => (findingsOf(event).serial ?? 0) <= createdBefore
+  const published = new Set(events)
+  if (earlierEvents.some((event) => isFromOutside(event) && !published.has(event)))
+    throw usedUp(
+      'left out an event that existed before `transact` was called; nothing was written. Load an object that hands ' +
+        'out its events only once, as with `pullEvents()`, inside the callback. If a run may decide against an event, create that event there too',
+    )
+  if (events.length === 0)
+    warnOnce(
+      'OUTBOX_ATTEMPT_WITHOUT_EVENTS',
+      'With `attempts`, a callback ran again and added writes but no events, although an earlier run had some. If an ' +
+        'object hands out its events only once, as with `pullEvents()`, they are lost. Load and change it inside the ' +
+        'callback, or take its events before you call `transact`. If the callback read new data and rightly decided ' +
+        'on no event, ignore this, or run Node with `--disable-warning=OUTBOX_ATTEMPT_WITHOUT_EVENTS`',
+    )
+}
+
+function usedUp(mistake: string): OutboxError {
+  const message = `A transaction ran again, and ${mistake}. See docs/unit-of-work.md#mistakes-to-avoid`
+  return Object.defineProperty(new OutboxError('CONFLICT', message), IS_USED_UP, { value: true })
+}
+
+/** Whether another run would fail in the same way. */
+export function isUsedUp(error: unknown): boolean {
+  return isOutboxError(error, 'CONFLICT') && IS_USED_UP in error
+}
