@@ -16,7 +16,7 @@ it.each([
   ['v.object removes', v.object({ name: v.string() }), declared],
   ['z.looseObject keeps', loose, whole],
   ['v.looseObject keeps', v.looseObject({ name: v.string() }), whole],
-  ['ArkType keeps', type({ name: 'string' }), whole],
+  ['an index signature keeps', type({ name: 'string', '[string]': 'unknown' }), whole],
   ['onDeepUndeclaredKey removes', type({ name: 'string' }).onDeepUndeclaredKey('delete'), declared],
 ])('%s an undeclared field, in the writer and in the consumer', async (_, schema, expected) => {
   const renamed = defineEvent('UserRenamed', { ...settings, schema })
@@ -29,4 +29,16 @@ it.each([
   const consumer = recordConsumer(names, { UserRenamed: ({ data }) => void received.push(data) })
   await consumer.deliver(defineEvent('UserRenamed', { ...settings, schema: loose }).create(input))
   expect(received).toEqual([expected])
+})
+
+it('ArkType refuses an undeclared field in the writer, and keeps it in the consumer', async () => {
+  const renamed = defineEvent('UserRenamed', { ...settings, schema: type({ name: 'string' }) })
+  const input = { aggregateId: '1', data: whole }
+  expect(() => renamed.create(input)).toThrow(expect.objectContaining({ code: 'INVALID_EVENT' }))
+
+  const received: unknown[] = []
+  const names = defineConsumer('Names', { events: [renamed], effects: 'outside' })
+  const consumer = recordConsumer(names, { UserRenamed: ({ data }) => void received.push(data) })
+  await consumer.deliver(defineEvent('UserRenamed', { ...settings, schema: loose }).create(input))
+  expect(received).toEqual([whole])
 })

@@ -20,6 +20,9 @@ export async function handler({
   } catch (error) {
     if (error instanceof NoBasket) return respond(404, { message: 'There is no basket' })
     if (isOutboxError(error, 'CONDITION_FAILED')) return respond(409, { message: 'The basket has changed' })
+    // A client can send the text `undefined` as its key.
+    if (isOutboxError(error) && error.details.path === 'idempotency.key')
+      return respond(400, { message: 'Expected a random `Idempotency-Key`' })
     throw error
   }
 }

@@ -26,9 +26,13 @@ export async function loadBasket(userName: string): Promise<Basket | undefined> 
   return Item as Basket | undefined
 }
 
-/** This needs no filter, because the outbox and the inbox have their own tables. */
+/**
+ * This needs no filter, because the outbox and the inbox have their own tables. But a write through `tx` adds `obRevision`
+ * to an item, and the API must not return that.
+ */
 export async function scan(TableName: string): Promise<unknown[]> {
   const items: unknown[] = []
-  for await (const { Items = [] } of paginateScan({ client }, { TableName })) items.push(...Items)
+  for await (const { Items = [] } of paginateScan({ client }, { TableName }))
+    for (const { obRevision: _, ...item } of Items) items.push(item)
   return items
 }

@@ -37,6 +37,15 @@ test('a repeated checkout gets the same response, and publishes nothing more', a
   expect(events).toHaveLength(1)
 })
 
+test('a key that the client built from a missing value is a bad request', async () => {
+  const { events } = shopWith({ userName: 'ada', revision: 'r-1', items })
+
+  const headers = { 'Idempotency-Key': 'undefined' }
+  expect(await handler({ ...request, headers })).toMatchObject({ statusCode: 400 })
+
+  expect(events).toEqual([])
+})
+
 test('without a basket, nothing is published', async () => {
   const { events } = shopWith(undefined)
 

@@ -59,6 +59,9 @@ app.post('/tickets', async (c) => {
 app.onError((error, c) => {
   if (isOutboxError(error, 'IDEMPOTENCY_KEY_REUSED'))
     return c.json({ error: 'Another request with this key has already succeeded' }, 422)
+  // A client can send the text `undefined` as its key.
+  if (isOutboxError(error) && error.details.path === 'idempotency.key')
+    return c.json({ error: 'Send a random Idempotency-Key' }, 400)
   console.error('A request failed', error.name)
   return c.json({ error: 'Try again with the same key' }, 500)
 })

@@ -7,7 +7,7 @@ import { orderChanged } from './events.js'
 /** Stands for old code that sends the whole item. */
 export function eventsOf({ dynamodb }: DynamoDBRecord): OutboxEvent[] {
   if (dynamodb?.NewImage?.['orderId'] === undefined) return []
-  const detail = unmarshall(dynamodb.NewImage as Record<string, AttributeValue>)
+  const { obRevision: _, ...detail } = unmarshall(dynamodb.NewImage as Record<string, AttributeValue>)
   const data = JSON.parse(JSON.stringify(detail))
   return [orderChanged.create({ aggregateId: data.orderId, data })]
 }
