@@ -14,14 +14,14 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     file: 'lib/outbox/commit.ts',
     text: ', ...cachedReads]',
     instead: ']',
-    killedBy: 'test/outbox/cached-reads.int.test.ts',
+    killedBy: 'test/outbox/reruns.int.test.ts',
   },
   {
     without: "replacing the whole item in a put that has an earlier run's guard",
     file: 'lib/outbox/read-guard.ts',
     text: 'options.cachedReads.includes(read)',
     instead: 'false',
-    killedBy: 'test/outbox/cached-reads.int.test.ts',
+    killedBy: 'test/outbox/reruns.int.test.ts',
   },
   {
     without: "watching the SDK's own retries of a commit",
