@@ -1,3 +1,4 @@
+import { AsyncLocalStorage } from 'node:async_hooks'
 import { GetCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { vi } from 'vitest'
 import {
@@ -16,6 +17,9 @@ const totals = defineConsumer('Totals', { events: [anythingGoes], effects: 'tran
 
 export const newEvent = (data: unknown = null) =>
   anythingGoes.create({ aggregateId: crypto.randomUUID(), data })
+
+/** Runs a rival writer from inside a callback, without being a part of its transaction. */
+export const asAnotherRequest = AsyncLocalStorage.snapshot()
 
 /** A writer, a consumer, and plain calls on one table. Neither of the first two waits between its runs. */
 export function setUpReads(table: EngineTable) {

@@ -135,3 +135,8 @@ it('a recorded event has its `availableAt`, which is not enumerable', async () =
   expect(events.map((event) => event.availableAt)).toEqual([availableAt, undefined])
   expect({ ...events[0] }).not.toHaveProperty('availableAt')
 })
+
+it('a given item that DynamoDB would not accept is refused without quoting its value', () => {
+  const items = [{ pk: 'a', sk: '-', link: new URL('https://example.com/?token=secret') }]
+  expect(() => recordOutbox({ items })).toThrow(/^(?!.*secret).*`items\[0\]`/)
+})
