@@ -3,6 +3,7 @@
 
 import { types } from 'node:util'
 import { OutboxError, type OutboxErrorCode } from '../errors.js'
+import { LONE_SURROGATE } from '../event/check-input.js'
 import { ITEM_MAX_DEPTH, TRANSACTION_MAX_BYTES } from '../limits.js'
 import { shownKey } from '../util/field-name.js'
 import { isObject } from '../util/guards.js'
@@ -51,16 +52,22 @@ export function storableCopy<Action extends object>(action: Action): Action | Un
 
 /** @param depth the number of maps and lists around the value */
 function copy(value: unknown, depth: number, budget: Budget): unknown {
-  spend(budget, typeof value === 'string' ? value.length : 1)
+  if (depth >= ITEM_MAX_DEPTH)
+    throw new Unstorable(
+      `more than ${ITEM_MAX_DEPTH} levels, or contains itself. Store a deep value as JSON text`,
+      'TRANSACTION_TOO_LARGE',
+    )
+  if (typeof value === 'string') return checkText(value, budget)
+  spend(budget, 1)
   if (!isObject(value)) return value
   // Nearly every object is a literal, and the checks for the other kinds are slow.
   if (Object.getPrototypeOf(value) === Object.prototype && isMarshalledAsMap(value))
-    return copyMembers(value, {}, inside(depth), budget)
-  if (Array.isArray(value)) return copyList(value, inside(depth), budget)
+    return copyMembers(value, {}, depth + 1, budget)
+  if (Array.isArray(value)) return copyList(value, depth + 1, budget)
   if (types.isSet(value)) return copySet(value, budget)
-  if (types.isMap(value)) return copyMap(value, inside(depth), budget)
+  if (types.isMap(value)) return copyMap(value, depth + 1, budget)
   if (isMarshalledAsMap(value))
-    return copyMembers(value, Object.create(Object.getPrototypeOf(value)), inside(depth), budget)
+    return copyMembers(value, Object.create(Object.getPrototypeOf(value)), depth + 1, budget)
   if (isNumber(value)) return value
   // The SDK stores `new Boolean(false)` as true.
   if (types.isBoxedPrimitive(value)) return copy(value.valueOf(), depth, budget)
@@ -72,6 +79,22 @@ function copy(value: unknown, depth: number, budget: Budget): unknown {
   return Buffer.isBuffer(value) ? Buffer.from(bytes) : bytes.slice()
 }
 
+function checkText(text: string, budget: Budget): string {
+  spend(budget, text.length)
+  if (LONE_SURROGATE.test(text))
+    throw new Unstorable(
+      'half of a surrogate pair, which UTF-8 cannot encode. Check where the text was cut, or call `toWellFormed()`',
+    )
+  return text
+}
+
+function checkName(name: string, budget: Budget): void {
+  if (checkText(name, budget) === '__proto__')
+    throw new Unstorable(
+      'a member named `__proto__`, which the SDK drops. Rename it, or store the value as JSON text',
+    )
+}
+
 function spend(budget: Budget, bytes: number): void {
   budget.bytes -= bytes
   if (budget.bytes < 0)
@@ -79,15 +102,6 @@ function spend(budget: Budget, bytes: number): void {
       `more than ${TRANSACTION_MAX_BYTES} bytes. Store it elsewhere (S3), and keep a reference`,
       'TRANSACTION_TOO_LARGE',
     )
-}
-
-function inside(depth: number): number {
-  if (depth >= ITEM_MAX_DEPTH)
-    throw new Unstorable(
-      `more than ${ITEM_MAX_DEPTH} levels, or contains itself. Store a deep value as JSON text`,
-      'TRANSACTION_TOO_LARGE',
-    )
-  return depth + 1
 }
 
 function copyList(list: readonly unknown[], depth: number, budget: Budget): unknown[] {
@@ -123,17 +137,15 @@ function copyMap(map: ReadonlyMap<unknown, unknown>, depth: number, budget: Budg
   const names = new Set([...map.keys()].filter(isName).map(String))
   if (names.size < map.size)
     throw new Unstorable('a Map whose keys are not different strings or numbers. Use an array of pairs')
-  if (names.has('__proto__')) throw new Unstorable(PROTO)
+  for (const name of names) checkName(name, budget)
   return new Map(Array.from(map, ([key, member]) => [key, copy(member, depth, budget)]))
 }
-
-const PROTO = 'a member named `__proto__`, which the SDK drops. Rename it, or store the value as JSON text'
 
 /** As in the SDK, this includes inherited getters. Their values are copied, because they may read private state. */
 function copyMembers(from: object, to: Record<string, unknown>, depth: number, budget: Budget): object {
   for (const name in from)
     try {
-      if (name === '__proto__') throw new Unstorable(PROTO)
+      checkName(name, budget)
       const value = copy(Reflect.get(from, name), depth, budget)
       // Assigning is much faster, but it would run into an inherited accessor.
       if (Reflect.has(to, name))

@@ -1,0 +1,188 @@
+import { inspect } from 'node:util'
+import fc from 'fast-check'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import type { Transaction } from '../../lib/index.js'
+import { recordOutbox } from '../../lib/testing/index.js'
+import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
+import { setUpReads } from './set-up-reads.js'
+
+const engine = useDynamoDbEngine()
+afterEach(() => vi.unstubAllEnvs())
+
+const Key = { pk: 'a', sk: '-' }
+const put = (value: unknown) => (tx: Transaction) => tx.put({ Item: { ...Key, value } })
+const set = (value: unknown) => (tx: Transaction) =>
+  tx.update({
+    Key,
+    UpdateExpression: 'SET #v = :value',
+    ExpressionAttributeNames: { '#v': 'value' },
+    ExpressionAttributeValues: { ':value': value },
+  })
+const afterRead = (write: (tx: Transaction) => void) => (tx: Transaction) =>
+  tx.get({ Key }).then(() => write(tx))
+const nested = (levels: number, wrap = (inner: unknown): unknown => ({ inner })): unknown =>
+  Array.from({ length: levels }).reduce(wrap, 1)
+
+async function setUp() {
+  const app = setUpReads(await engine.table())
+  return { ...app, storedValue: async () => (await app.stored(Key))?.['value'] }
+}
+
+const buffer = Uint8Array.of(1, 2, 3, 4).buffer
+
+it.each<[string, unknown, unknown]>([
+  ['an ArrayBuffer', buffer, Uint8Array.of(1, 2, 3, 4)],
+  ['a DataView', new DataView(buffer, 1, 2), Uint8Array.of(2, 3)],
+  ['a Uint16Array', new Uint16Array(buffer, 2), Uint8Array.of(3, 4)],
+  ['a Set of buffers', new Set([buffer]), new Set([Uint8Array.of(1, 2, 3, 4)])],
+  ['a Map', new Map([[1, [buffer]]]), { 1: [Uint8Array.of(1, 2, 3, 4)] }],
+  ['a boxed boolean', Object(false), false],
+  ['an emoji', '👋', '👋'],
+])('%s is stored whole by each kind of write, and by the recorder', async (_, value, expected) => {
+  const { outbox, seed, storedValue } = await setUp()
+  for (const write of [put(value), set(value), afterRead(put(value)), afterRead(set(value))]) {
+    await seed(Key)
+    await outbox.transact(write)
+    expect(await storedValue()).toEqual(expected)
+  }
+  const recorder = recordOutbox()
+  await recorder.outbox.transact(put(value))
+  expect(recorder.items.get({ Key })).toEqual({ ...Key, value: expected })
+})
+
+describe('a value that the SDK would change', () => {
+  it.each<[string, unknown]>([
+    ['a Blob', new Blob(['secret'])],
+    ['a File', new File(['secret'], 'secret.txt')],
+    ['a Date', new Date(0)],
+    ['a URL', new URL('https://example.com/?token=secret')],
+    ['a mixed Set', new Set(['secret', 1])],
+    ['a Set of objects', new Set([{ secret: 1 }])],
+    ['a Map with an object as a key', new Map([[{}, 'secret']])],
+    [
+      'a Map with the keys 1 and "1"',
+      new Map<unknown, string>([
+        [1, 'secret'],
+        ['1', 'secret'],
+      ]),
+    ],
+    ['an array with a hole', Object.assign([], { 1: 'secret' })],
+    ['an array with a function', [() => 1, 'secret']],
+    ['a member named `__proto__`', JSON.parse('{"__proto__":"secret"}')],
+    ['half of a surrogate pair', 'secret 👋'.slice(0, -1)],
+    ['half of a surrogate pair in a name', { ['secret 👋'.slice(0, -1)]: 1 }],
+  ])("is refused with the attribute's name, and without data: %s", async (_, value) => {
+    const { outbox, writes } = recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
+    for (const [write, path] of [
+      [put, 'Item.value'],
+      [set, 'ExpressionAttributeValues.:value'],
+    ] as const) {
+      const error = await outbox.transact(write({ 'secret@example.org': value })).catch((thrown) => thrown)
+      expect(error).toMatchObject({ code: 'INVALID_CONFIGURATION', details: { path: `actions[0].${path}` } })
+      expect(inspect(error)).not.toContain('secret')
+    }
+    expect(writes).toEqual([])
+  })
+})
+
+describe('the depth of an attribute', () => {
+  const TOO_LARGE = { code: 'TRANSACTION_TOO_LARGE', details: { path: 'actions[0].Item.value' } }
+
+  it.each([
+    ['maps', (inner: unknown) => ({ inner })],
+    ['lists', (inner: unknown) => [inner]],
+  ])('can be as many %s as DynamoDB allows, and no more', async (_, wrap) => {
+    const { outbox, seed, storedValue } = await setUp()
+    const [deepest, tooDeep] = [nested(31, wrap), nested(32, wrap)]
+    for (const write of [put(deepest), set(deepest), afterRead(put(deepest))]) {
+      await outbox.transact(write)
+      expect(await storedValue()).toEqual(deepest)
+    }
+    await expect(seed({ ...Key, value: tooDeep })).rejects.toMatchObject({ name: 'ValidationException' })
+    await expect(outbox.transact(put(tooDeep))).rejects.toMatchObject(TOO_LARGE)
+  })
+
+  it('can end in an empty list', async () => {
+    const { outbox, storedValue } = await setUp()
+    const deepest = JSON.parse('['.repeat(32) + ']'.repeat(32))
+    await outbox.transact(put(deepest))
+    expect(await storedValue()).toEqual(deepest)
+  })
+
+  it.each([
+    ['50,000 levels', () => nested(50_000)],
+    ['30 levels of shared parts', () => nested(30, (inner) => [inner, inner, 'x'.repeat(1000)])],
+  ])('is refused by its name at %s', async (_, value) => {
+    await expect(recordOutbox().outbox.transact(put(value()))).rejects.toMatchObject(TOO_LARGE)
+  })
+})
+
+it('a random value is refused, or read back as DynamoDB holds it', async () => {
+  const { outbox, client, seed, storedValue } = await setUp()
+  // The SDK's defaults read a long integer as a bigint.
+  client.config.translateConfig = {}
+  const text = fc.oneof({ arbitrary: fc.string({ unit: 'binary' }), weight: 9 }, fc.constant('\ud83d'))
+  const name = fc.oneof(
+    { arbitrary: fc.stringMatching(/^[a-zé. ]{1,5}$/), weight: 9 },
+    fc.constant('__proto__'),
+  )
+  const number = fc.oneof(
+    fc.integer(),
+    fc.integer().map((cents) => cents / 100),
+    fc.constantFrom(Number.NaN, 2 ** 60),
+  )
+  const binary = fc
+    .tuple(fc.uint8Array({ minLength: 4, maxLength: 8 }), fc.nat(4))
+    .map(
+      ([{ buffer }, kind]) =>
+        [
+          buffer,
+          Buffer.from(buffer),
+          new DataView(buffer, 1),
+          new Int16Array(buffer, 2, 1),
+          new Blob([new Uint8Array(4)]),
+        ][kind],
+    )
+  const setOf = (member: fc.Arbitrary<unknown>) =>
+    fc.array(member, { maxLength: 3 }).map((list) => new Set(list))
+  const leaf = fc.oneof(text, number, binary, fc.constantFrom(true, false, null, 10n ** 30n, new Date(0)))
+  const { value } = fc.letrec<{ value: unknown }>((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 2 },
+      leaf,
+      fc.oneof(setOf(text), setOf(fc.integer()), setOf(leaf)),
+      fc.array(tie('value'), { maxLength: 3 }),
+      fc.sparseArray(tie('value'), { maxLength: 2 }),
+      fc.array(fc.tuple(name, tie('value')), { maxLength: 3 }).map(Object.fromEntries),
+      fc
+        .array(fc.tuple(fc.oneof(name, fc.nat(9), fc.constant({})), tie('value')), { maxLength: 2 })
+        .map((pairs) => new Map(pairs)),
+    ),
+  }))
+
+  /** A view is its bytes, and a `Map` is an object. Whatever else changes is a fault. */
+  function asHeld(given: unknown): unknown {
+    if (given instanceof ArrayBuffer) return new Uint8Array(given)
+    if (ArrayBuffer.isView(given)) return new Uint8Array(given.buffer, given.byteOffset, given.byteLength)
+    if (given instanceof Set) return new Set(Array.from(given, asHeld))
+    if (Array.isArray(given)) return given.map(asHeld)
+    const isRecord = given instanceof Object && Object.getPrototypeOf(given) === Object.prototype
+    if (!isRecord && !(given instanceof Map)) return given
+    const members = given instanceof Map ? [...given] : Object.entries(given as object)
+    // No stored name is equal to an object.
+    return Object.fromEntries(
+      members.map(([key, member]) => [key instanceof Object ? Symbol() : key, asHeld(member)]),
+    )
+  }
+
+  const outcomes = new Set<string>()
+  const property = fc.asyncProperty(value, fc.boolean(), async (given, reads) => {
+    await seed({ ...Key, value: 'before' })
+    const error = await outbox.transact(reads ? afterRead(put(given)) : put(given)).catch((thrown) => thrown)
+    outcomes.add(error ? 'refused' : 'stored')
+    if (error) expect(error.message).toContain('Expected `value` of action 0')
+    expect(await storedValue()).toStrictEqual(error ? 'before' : asHeld(given))
+  })
+  await fc.assert(property, { numRuns: 200, unbiased: true })
+  expect(outcomes.size).toBe(2)
+})
