@@ -3,11 +3,13 @@
  * format 3, `upcast` has changed the data, or the writer's transform differs from the consumer's.
  */
 import type { OutboxError } from '../errors.js'
+import { shownKey } from '../util/field-name.js'
 import { isPlainObject } from '../util/json.js'
 import {
   type Change,
   changesBetween,
   copyOf,
+  fieldOf,
   isJson,
   isSame,
   kindOf,
@@ -50,7 +52,7 @@ export function withoutRepeatedTransforms({ eventType, published, once, run }: R
   if (isSame(first, twice)) return once
   const undone = undoTransform(eventType, published, first, twice)
   const moved = conversions.find(mayHaveMoved)
-  if (moved !== undefined) throw halfTransformed(eventType, moved.field)
+  if (moved !== undefined) throw halfTransformed(eventType, fieldOf(moved.keys, shownKey))
   return withValues(undone, conversions, 'after')
 }
 
@@ -82,7 +84,9 @@ function undoTransform(
   if (Array.isArray(published) && Array.isArray(once) && published.length === once.length)
     return once.map((_, index) => undoMember(index, `${path}[${index}]`))
   if (isPlainObject(published) && isPlainObject(once) && isSame(Object.keys(once), Object.keys(twice ?? {})))
-    return Object.fromEntries(Object.keys(once).map((key) => [key, undoMember(key, `${path}.${key}`)]))
+    return Object.fromEntries(
+      Object.keys(once).map((key) => [key, undoMember(key, `${path}.${shownKey(key)}`)]),
+    )
   const isStable = isSame(once, twice)
   if (isStable && published === undefined) return once
   if (!isStable && kindOf(published) === kindOf(once)) return published

@@ -21,7 +21,7 @@ describe('a Date in a field that the schema leaves open', () => {
     ['z.looseObject', z.looseObject({ id: z.string() })],
     ['z.unknown', z.object({ id: z.string(), lines: z.array(z.unknown()) })],
     ['v.looseObject', v.looseObject({ id: v.string() })],
-    ['arktype', type({ id: 'string' })],
+    ['arktype', type({ id: 'string', '[string]': 'unknown' })],
   ])('is published as its text: %s', (_, schema) => {
     const order = { id: '1', lines: [{ sku: 'tea' }, { at }] }
     expect(published(schema, order)).toBe(JSON.stringify(order))

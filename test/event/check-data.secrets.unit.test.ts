@@ -1,9 +1,13 @@
 import { inspect } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { type } from 'arktype'
 import fc from 'fast-check'
-import { expect, it } from 'vitest'
+import * as v from 'valibot'
+import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { defineEvent } from '../../lib/event/define-event.js'
+import { withoutRepeatedTransforms } from '../../lib/event/guess-transforms.js'
+import { shownKey } from '../../lib/util/field-name.js'
 import { thrownBy } from '../support/thrown-by.js'
 
 // It is long enough that no message contains it by chance.
@@ -82,4 +86,55 @@ it.each([
   const error = thrownBy(() => definition.create({ aggregateId: '1', data: data as never }))
   expect(error).toMatchObject({ code: 'INVALID_EVENT' })
   expect(printed(error) + JSON.stringify(error)).not.toContain('SECRET')
+})
+
+describe('a key that is data is shown as `*`', () => {
+  const ADDRESS = 'robin@example.org'
+  const withRoles = (schema: StandardSchemaV1, role: unknown) =>
+    thrownBy(() =>
+      defineEvent('Shared', { ...options, schema, denyFields: ['iban'] }).create({
+        aggregateId: '1',
+        data: { roles: { [ADDRESS]: role } },
+      }),
+    )
+
+  it.each<[string, StandardSchemaV1, unknown, string]>([
+    ['zod', z.object({ roles: z.record(z.string(), z.number()) }), 'owner', 'data.roles.*'],
+    ['a strict zod object', z.object({ roles: z.strictObject({}) }), 'owner', 'data.roles'],
+    ['valibot', v.object({ roles: v.strictObject({}) }), 'owner', 'data.roles.*'],
+    ['ArkType', type({ roles: 'Record<string, number>' }), 'owner', 'data.roles.*'],
+    ['the rules of JSON', z.any(), Number.NaN, 'data.roles.*'],
+    ['a denied field', z.any(), { iban: 1 }, 'data.roles.*.iban'],
+  ])('in an error from %s', (_, schema, role, path) => {
+    const error = withRoles(schema, role)
+    expect(error).toMatchObject({ code: 'INVALID_EVENT', details: { path } })
+    expect(printed(error)).not.toContain('robin')
+  })
+
+  it("in a consumer's error about a transform", () => {
+    const schema = z.record(
+      z.string(),
+      z.object({ total: z.number().transform((n) => n * 100), name: z.string().trim() }),
+    )
+    const published = { [ADDRESS]: { total: 1, name: ' a ' } }
+    const run = (data: unknown) => schema.parse(data)
+    const error = thrownBy(() =>
+      withoutRepeatedTransforms({ eventType: 'Shared', published, once: run(published), run }),
+    )
+    expect(error.details.path).toBe('data.*.name')
+    expect(printed(error)).not.toContain('robin')
+  })
+
+  it.each([
+    '4111111111111111',
+    '0190a8b2-7c3d-7e4f-8a9b-0c1d2e3f4a5b',
+    'Robin Hood',
+    '192.0.2.1',
+    'a'.repeat(41),
+  ])('if it is %s', (key) => expect(shownKey(key)).toBe('*'))
+
+  it.each(['total', 'line2', 'sha256Hash', 'created_at', 'content-type', 'größe', ':value'])(
+    'but the name `%s` is shown',
+    (key) => expect(shownKey(key)).toBe(key),
+  )
 })

@@ -52,6 +52,12 @@ it('a record with many keys gets only one hash', () => {
   expect(hashesOf(z.record(z.string(), cents), prices)).toEqual({ data: expect.any(String) })
 })
 
+it('a deep tree gets a hash for the deepest field whose name is short enough', () => {
+  const tree: z.ZodType = z.lazy(() => z.union([cents, z.object({ part: tree })]))
+  const data = Array.from({ length: 120 }).reduce((part) => ({ part }), 1)
+  expect(hashesOf(tree, data)).toEqual({ [`data${'.part'.repeat(99)}`]: expect.any(String) })
+})
+
 it("`detail.secondRun` hashes the event's ID and the masked value, never the card number that the caller passed", () => {
   const event = create(
     z.string().transform((card) => `*${card.slice(-4)}*`),

@@ -1,8 +1,7 @@
 // A sender in another language can write an integer that JavaScript rounds when it parses the JSON, such as a 64-bit ID.
 
+import { shownKey } from '../../util/field-name.js'
 import { isObject } from '../../util/guards.js'
-
-const FIELD_NAME: RegExp = /^[A-Za-z_-]{1,40}\d{0,2}$/
 
 /**
  * Returns a field that holds an integer beyond the safe range, such as `data.lines`. Keys can be data, such as addresses or
@@ -10,8 +9,7 @@ const FIELD_NAME: RegExp = /^[A-Za-z_-]{1,40}\d{0,2}$/
  */
 export function findUnsafeInteger(data: object): string | undefined {
   const [key] = Object.entries(data).find(([, value]) => hasUnsafeInteger(value)) ?? []
-  if (key === undefined) return undefined
-  return FIELD_NAME.test(key) ? `data.${key}` : 'data.*'
+  return key === undefined ? undefined : `data.${shownKey(key)}`
 }
 
 function hasUnsafeInteger(field: unknown): boolean {

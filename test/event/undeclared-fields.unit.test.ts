@@ -1,0 +1,55 @@
+import type { StandardSchemaV1 } from '@standard-schema/spec'
+import { scope, type } from 'arktype'
+import { expect, it } from 'vitest'
+import { z } from 'zod'
+import { defineEvent } from '../../lib/index.js'
+import { thrownBy } from '../support/thrown-by.js'
+
+const published = (schema: StandardSchemaV1, data: unknown) =>
+  defineEvent('Registered', { version: 1, aggregateType: 'User', schema }).create({ aggregateId: '1', data })
+    .data
+
+const person = type({ name: 'string' })
+const ada = { name: 'Ada' }
+const stored = { ...ada, passwordHash: 'secret' }
+const folder = scope({ folder: { name: 'string', 'inside?': 'folder[]' } }).export().folder
+
+it.each<[string, StandardSchemaV1, unknown]>([
+  ['data.passwordHash', person, stored],
+  ['data.team[1].passwordHash', type({ team: person.array() }), { team: [ada, stored] }],
+  ['data.passwordHash', type({ name: 'string.trim' }), stored],
+  ['data', person.or({ firm: 'string' }), stored],
+  ['data.inside[0].passwordHash', folder, { ...ada, inside: [stored] }],
+  ['data.*', person, { ...ada, 'secret@example.org': 1 }],
+])('an ArkType schema that keeps the undeclared `%s` is refused (%#)', (path, schema, data) => {
+  expect(thrownBy(() => published(schema, data))).toMatchObject({
+    code: 'INVALID_EVENT',
+    details: { path },
+    message: expect.stringMatching(/^(?!.*secret).*onDeepUndeclaredKey/),
+  })
+})
+
+it.each<[string, StandardSchemaV1, unknown]>([
+  ['only declared fields', person, ada],
+  ['a record', type('Record<string, string>'), stored],
+  ['an index signature', type({ name: 'string', '[string]': 'unknown' }), stored],
+  ['an open object', type({ user: 'object' }), { user: stored }],
+  ['an intersection', person.and({ passwordHash: 'string' }), stored],
+  ['a recursive schema', folder, { ...ada, inside: [ada] }],
+  ['`z.looseObject`', z.looseObject({ name: z.string() }), stored],
+])('data is published whole with %s', (_, schema, data) => {
+  expect(published(schema, data)).toEqual(data)
+})
+
+it.each<[string, StandardSchemaV1, unknown]>([
+  ['the schema deletes it', person.onDeepUndeclaredKey('delete'), stored],
+  [
+    'a union deletes it',
+    type({ name: 'string', 'firm?': 'never' }).or({ firm: 'string' }).onDeepUndeclaredKey('delete'),
+    stored,
+  ],
+  ['a transform leaves it out', person.pipe(({ name }) => ({ name })), stored],
+  ['it is undefined', person, { ...ada, passwordHash: undefined }],
+])('an undeclared field is no error if %s', (_, schema, data) => {
+  expect(published(schema, data)).toEqual(ada)
+})
