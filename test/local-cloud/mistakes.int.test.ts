@@ -113,8 +113,8 @@ const SILENCED: Case[] = [
   ['ignores a 503, with that warning disabled', `await post('503')`],
   ['makes another mistake', `await outbox.transact(() => post('send'))`, IN_TRANSACTION],
   [
-    'nests transactions, with that warning disabled',
-    'await outbox.transact(() => outbox.transact(() => {}))',
+    'returns a result that a key could not store, with that warning disabled',
+    'await outbox.transact(() => new Date(), { idempotency: undefined })',
   ],
 ]
 
@@ -156,8 +156,8 @@ async function handle(...[event, tx]) {
 }
 const publish = (hosts) => outbox.transact(
   (tx) => tx.publish(...hosts.map((aggregateId) => anythingGoes.create({ aggregateId, data: null }))),
-  { idempotency: { key: 'user:undefined', input: null } },
-)
+  { idempotency: { key: 'user:1', input: null } },
+).then(() => outbox.transact(() => new Date(), { idempotency: undefined }))
 const run = CONSUMER
   ? createConsumer(defineConsumer(CONSUMER, { events: [anythingGoes], effects: EFFECTS }), { AnythingGoes: handle })
   : publish
@@ -177,7 +177,7 @@ function synthesise(): string {
     if (name === 'Silenced')
       handler.addEnvironment(
         'NODE_OPTIONS',
-        `--disable-warning=${FAILED} --disable-warning=OUTBOX_NESTED_TRANSACTION`,
+        `--disable-warning=${FAILED} --disable-warning=OUTBOX_UNSTORABLE_RESULT`,
       )
     outbox.grantReadWrite(handler)
     outbox.addConsumer(defineConsumer(name, { events: [anythingGoes], effects }), {
@@ -257,8 +257,8 @@ it('a warning that a function logs at each cold start is repeated once, unless t
   expect(cloud.logLines('Shop/Writer').filter((line) => line.includes('OutboxWarning'))).toHaveLength(2)
   expect(warnings.filter(({ message }) => !/\.test |ReturningFunction/.test(message))).toEqual([
     {
-      code: 'OUTBOX_KEY_WITHOUT_VALUE',
-      message: expect.stringMatching(/^Function \S*Writer\S* logged: A part of/),
+      code: 'OUTBOX_UNSTORABLE_RESULT',
+      message: expect.stringMatching(/^Function \S*Writer\S* logged: .*`idempotency`/),
     },
   ])
 })

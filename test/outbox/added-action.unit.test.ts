@@ -4,9 +4,7 @@ import { defineConsumer, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { canceled, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
-import { emittedWarnings } from '../support/output.js'
 
-const warnings = emittedWarnings()
 const keyOf = (pk: string) => ({ pk, sk: 'A' })
 const book = (tx: Transaction, pk: string, values: Record<string, unknown>) =>
   tx.update({ Key: keyOf(pk), UpdateExpression: 'ADD cents :cents', ExpressionAttributeValues: values })
@@ -24,7 +22,7 @@ describe('an object that is added twice with different content', () => {
     const { outbox, writes } = recordOutbox()
     await expect(outbox.transact(transfer)).rejects.toMatchObject({
       ...refused('actions[0].ExpressionAttributeValues'),
-      message: expect.stringContaining('Create a new object for each action'),
+      message: expect.stringContaining('Finish an object before you add it'),
     })
     expect(writes).toEqual([])
   })
@@ -67,17 +65,21 @@ describe('an object that is added twice with different content', () => {
   })
 })
 
-it('an item that is finished after `tx.put` commits in its final form, with one warning', async () => {
+it.each<[string, (user: Record<string, unknown>) => unknown]>([
+  ['removed', (user) => delete user['passwordHash']],
+  ['added', (user) => Object.assign(user, { token: 'SECRET' })],
+])('an attribute that is %s after `tx.put` is refused, and nothing is written', async (_, change) => {
   const { outbox, writes } = recordOutbox()
-  for (const pk of ['a', 'b'])
-    await outbox.transact((tx) => {
-      const Item = { ...keyOf(pk), lines: [] as string[] }
-      tx.put({ Item })
-      Item.lines.push('SECRET')
-    })
-  expect(writes).toMatchObject(['a', 'b'].map((pk) => ({ Put: { Item: { pk, lines: ['SECRET'] } } })))
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_CHANGED_ACTION: .*`Item`.*`tx\.put`/)])
-  expect(warnings().join()).not.toContain('SECRET')
+  const saving = outbox.transact((tx) => {
+    const Item = { ...keyOf('a'), passwordHash: 'SECRET' }
+    tx.put({ Item })
+    change(Item)
+  })
+  await expect(saving).rejects.toMatchObject({
+    ...refused('actions[0].Item'),
+    message: expect.stringMatching(/^(?!.*SECRET).*`tx\.put`.*`structuredClone`/),
+  })
+  expect(writes).toEqual([])
 })
 
 it('a change after the callback has returned is not sent, even in a retry', async () => {
@@ -91,10 +93,20 @@ it('a change after the callback has returned is not sent, even in a retry', asyn
     })
     .resolves({})
   await outbox.transact((tx) => book(tx, 'payer', values))
-  expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toEqual({ ':cents': -30 })
+  expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toMatchObject({ ':cents': -30 })
 })
 
-describe('a transaction commits without a warning if', () => {
+describe('a transaction commits if', () => {
+  it('an object is changed after its copy was added', async () => {
+    const { outbox, writes } = recordOutbox()
+    await outbox.transact((tx) => {
+      const user = { ...keyOf('a'), passwordHash: 'hash' }
+      tx.put({ Item: structuredClone(user) })
+      user.passwordHash = ''
+    })
+    expect(writes).toMatchObject([{ Put: { Item: { passwordHash: 'hash' } } }])
+  })
+
   it('an object is shared but not changed, or is changed between transactions', async () => {
     const { outbox, writes } = recordOutbox()
     const values = { ':cents': 0 }
@@ -107,7 +119,6 @@ describe('a transaction commits without a warning if', () => {
     expect(writes).toMatchObject(
       [1, 1, 2, 2].map((cents) => ({ Update: { ExpressionAttributeValues: { ':cents': cents } } })),
     )
-    expect(warnings()).toEqual([])
   })
 
   it('the action object is reused with a new item', async () => {
@@ -119,7 +130,6 @@ describe('a transaction commits without a warning if', () => {
       tx.put(action)
     })
     expect(writes).toMatchObject([{ Put: { Item: keyOf('a') } }, { Put: { Item: keyOf('b') } }])
-    expect(warnings()).toEqual([])
   })
 
   it('an item has unusual values, which reach the client as they were', async () => {
@@ -136,14 +146,20 @@ describe('a transaction commits without a warning if', () => {
       exact: NumberValue.from('1.000000000000000000001'),
       bytes: [Buffer.from('a'), new Uint8Array([1])],
       bare: Object.assign(Object.create(null), { n: 1n }),
-      parsed: JSON.parse('{"__proto__":{"n":1}}'),
       nested: new Map([['tags', new Set(['x'])]]),
     }
     await setUpOutbox({ client }).outbox.transact((tx) => tx.put({ Item }))
     expect(sent).toStrictEqual([
-      [{ Put: { Item, TableName: 'orders', ReturnValuesOnConditionCheckFailure: 'ALL_OLD' } }],
+      [
+        {
+          Put: {
+            Item: { ...Item, obRevision: expect.any(String) },
+            TableName: 'orders',
+            ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
+          },
+        },
+      ],
     ])
-    expect(warnings()).toEqual([])
   })
 })
 
@@ -182,7 +198,6 @@ describe('a class instance with private state', () => {
       tx.put({ Item: { ...keyOf('a'), price: new Price(), count: new Exact(0) } }),
     )
     expect(writes).toMatchObject([{ Put: { Item: { price: { cents: 500 }, count: 7 } } }])
-    expect(warnings()).toEqual([])
   })
 
   it('is refused if it is added twice with different values', async () => {

@@ -62,7 +62,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
         : { [partitionKey]: 'OUTBOX#Thing#a#1', [sortKey]: eventId }
     const rows = await scanAll(table)
     expect(rows).toHaveLength(3)
-    expect(rows).toContainEqual(item)
+    expect(rows).toContainEqual({ ...item, obRevision: expect.any(String) })
     // printf %s 'Thing#a#1' | sha256sum begins with ca; 0xca mod 32 = 10.
     const metadata = `"eventType":"AnythingGoes","schemaVersion":3,"aggregateType":"Thing","aggregateId":"a#1"`
     const first = await get(table, keyOfRow(placed.eventId))
@@ -157,7 +157,7 @@ it("events stay out of the user's indexes, and the user's items appear in them",
     const { Items } = await table.client.send(
       new ScanCommand({ TableName: table.tableName, IndexName: `by-${name}` }),
     )
-    expect(Items).toEqual([item])
+    expect(Items).toEqual([{ ...item, obRevision: expect.any(String) }])
   }
 })
 
@@ -228,5 +228,5 @@ it('an undefined attribute is left out, as the DocumentClient does', async () =>
   const table = await engine.table()
   const key = keyOf(table, 'book')
   await outboxOf(table).transact((tx) => tx.put({ Item: { ...key, tags: ['new'], lentTo: undefined } }))
-  expect(await get(table, key)).toStrictEqual({ ...key, tags: ['new'] })
+  expect(await get(table, key)).toStrictEqual({ ...key, tags: ['new'], obRevision: expect.any(String) })
 })

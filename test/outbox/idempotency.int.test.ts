@@ -61,7 +61,7 @@ describe.each(Object.entries(LAYOUTS))('on a table with %s', (_, layout) => {
     expect(JSON.stringify(record)).not.toMatch(/alice|secret/)
     expect(isOutboxKey(record[layout.keys.partitionKey])).toBe(true)
     const { Items } = await client.send(new ScanCommand(withoutOutboxItems({ TableName: tableName })))
-    expect(Items).toEqual([{ ...Key, version: 1 }])
+    expect(Items).toEqual([{ ...Key, version: 1, obRevision: expect.any(String) }])
   })
 })
 
@@ -96,7 +96,7 @@ it("the record is in the outbox's table when the data is in another", async () =
   const work = vi.fn((tx: Transaction) => tx.put({ TableName: data.tableName, Item: data.Key }))
   for (const _ of [1, 2]) await outbox.transact(work, once)
   expect(work).toHaveBeenCalledOnce()
-  expect([await items('outboxItem'), await data.items('pk')]).toEqual([[expect.anything()], [data.Key]])
+  expect([await items('outboxItem'), await data.items('pk')]).toMatchObject([[expect.anything()], [data.Key]])
 })
 
 it("a failed condition reports the index of the caller's action, and leaves no record", async () => {

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { recordOutbox } from 'serverless-outbox/testing'
@@ -82,19 +83,24 @@ describe('the size of an event', () => {
   })
 })
 
+const REVISION_BYTES = 'obRevision'.length + 12
+
 describe("the size of a caller's item", () => {
   it('may be exactly 400 KB, but not one byte more', async () => {
     const { outbox, requests } = setUpOutbox()
     const put = (bytes: number): Promise<void> =>
       outbox.transact((tx) => {
         tx.delete({ Key: { pk: 'a', sk: 'b' } })
-        tx.put({ Item: { pk: 'a', sk: 'c', text: 'x'.repeat(bytes - 'paskctext'.length - 1) } })
+        tx.put({
+          Item: { pk: 'a', sk: 'c', text: 'x'.repeat(bytes - 'paskctext'.length - 1 - REVISION_BYTES) },
+        })
       })
     await put(409_600)
     expect(requests()).toHaveLength(1)
     await expect(put(409_601)).rejects.toMatchObject({
       code: 'TRANSACTION_TOO_LARGE',
-      message: 'The item of action 1 has 409601 bytes; DynamoDB allows at most 409600 per item',
+      message:
+        'The item of action 1 has 409601 bytes with its `obRevision`; DynamoDB allows at most 409600 per item',
       details: { path: 'actions[1].Item', action: 1, actual: 409_601, maximum: 409_600 },
     })
     expect(requests()).toHaveLength(1)
@@ -108,7 +114,7 @@ it("an item's size is counted after the client's `marshallOptions` are applied",
   const dynamodb = mockClient(client)
   dynamodb.on(TransactWriteCommand).resolves({})
   const { outbox } = setUpOutbox({ client })
-  const text = 'x'.repeat(409_600 - 'paskctext'.length - 1)
+  const text = 'x'.repeat(409_600 - 'paskctext'.length - 1 - REVISION_BYTES)
   const put = (item: Record<string, unknown>): Promise<void> =>
     outbox.transact((tx) => tx.put({ Item: { pk: 'a', sk: 'c', ...item } }))
   await put({ text, gone: undefined })
@@ -194,10 +200,17 @@ describe('an attribute that DynamoDB does not accept', () => {
     )
   })
 
-  it("gets an error that says how to store a Date, because the SDK's option would erase it", () => {
-    expect(() => toAttributeValues({ deep: { at: new Date(0) } }, 0, undefined)).toThrow(
-      'If the value is a Date, convert it to a string or a number',
-    )
+  it.each<[string, unknown]>([
+    ['an instance', Object.assign(new Money(), { toString: () => 'secret' })],
+    ['a symbol', Symbol('secret')],
+    ['a number', 4_111_111_111_111_111_000],
+  ])('gets an error that quotes neither %s nor a name that is data', async (_, value) => {
+    const Item = { pk: 'a', sk: 'b', 'secret@example.org': [value] }
+    const error = await setUpOutbox()
+      .outbox.transact((tx) => tx.put({ Item }))
+      .catch((thrown) => thrown)
+    expect(error.message).toContain('Expected `*` of action 0')
+    expect(inspect(error)).not.toMatch(/secret|41111/)
   })
 
   it("is accepted if the client's `marshallOptions` allow it", () => {

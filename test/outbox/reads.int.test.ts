@@ -5,7 +5,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { capturedOutput } from '../support/output.js'
-import { newEvent, setUpReads } from './set-up-reads.js'
+import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()
@@ -227,7 +227,7 @@ describe.each<[string, (tx: Transaction) => void, number]>([
     let expected: unknown
     const work = vi.fn(async (tx: Transaction) => {
       await tx.get({ Key })
-      await change(app)
+      await asAnotherRequest(() => change(app))
       expected = await scan()
       act(tx)
       tx.publish(newEvent())

@@ -224,25 +224,36 @@ it('an update that lacks the `TableName` of its read gives a warning', async () 
   expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE/)])
 })
 
-it.each<[string, number, (tx: Transaction) => unknown]>([
-  ['a put', 1, (tx) => tx.put({ Item: Key })],
-  ['an update', 1, (tx) => tx.update({ Key, UpdateExpression: 'REMOVE n' })],
-  ['a deletion', 1, (tx) => tx.delete({ Key })],
-  [
-    'a put with a condition',
-    0,
-    (tx) => tx.put({ Item: Key, ConditionExpression: 'attribute_not_exists(pk)' }),
-  ],
-  ['a put of another item', 0, (tx) => tx.put({ Item: { ...Key, pk: 'b' } })],
-  ['a successful read and a put', 0, afterRead((tx) => tx.put({ Item: Key }))],
-])("after a read's error was caught, %s commits with %i warnings", async (_, count, write) => {
-  const { outbox, dynamodb, sent } = setUp()
-  dynamodb.on(GetItemCommand).rejectsOnce('Throttled').resolves({})
-  await outbox.transact((tx) => tx.get({ Key }).catch(() => write(tx)))
-  expect(sent()).toHaveLength(1)
-  expect(warnings()).toEqual(
-    Array(count).fill(expect.stringMatching(/^OUTBOX_WRITE_AFTER_FAILED_READ.*`orders`/)),
-  )
+describe("after a read's error was caught", () => {
+  const throttled = new Error('Throttled')
+  function writeAfterFailure(write: (tx: Transaction) => unknown) {
+    const { outbox, dynamodb, sent } = setUp()
+    dynamodb.on(GetItemCommand).rejectsOnce(throttled).resolves({})
+    return { sent, done: outbox.transact((tx) => tx.get({ Key }).catch(() => write(tx))) }
+  }
+
+  it.each<[string, (tx: Transaction) => unknown]>([
+    ['a put', (tx) => tx.put({ Item: Key })],
+    ['an update', (tx) => tx.update({ Key, UpdateExpression: 'REMOVE n' })],
+    ['a deletion', (tx) => tx.delete({ Key })],
+  ])('%s of that item throws the error again, and nothing is written', async (_, write) => {
+    const { sent, done } = writeAfterFailure(write)
+    await expect(done).rejects.toBe(throttled)
+    expect(sent()).toEqual([])
+  })
+
+  it.each<[string, (tx: Transaction) => unknown]>([
+    [
+      'a put with a condition',
+      (tx) => tx.put({ Item: Key, ConditionExpression: 'attribute_not_exists(pk)' }),
+    ],
+    ['a put of another item', (tx) => tx.put({ Item: { ...Key, pk: 'b' } })],
+    ['a successful read and a put', afterRead((tx) => tx.put({ Item: Key }))],
+  ])('%s commits', async (_, write) => {
+    const { sent, done } = writeAfterFailure(write)
+    await done
+    expect(sent()).toHaveLength(1)
+  })
 })
 
 it("a conflict on an item that was only read does not blame one of the caller's actions", async () => {

@@ -1,6 +1,6 @@
 import { GetCommand, TransactGetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
-import type { Idempotency, Outbox, RequestContext, Transaction } from '../../lib/index.js'
+import type { Idempotency, Outbox, Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
@@ -44,17 +44,17 @@ describe('`onRepeat`', () => {
   })
 
   it.each([
-    ['its own', {}, 0],
-    ["another call's, with another result", { obResult: '"b"' }, 1],
-    ["another call's, from another time", { obValidUntil: '2099-01-01T00:00:00.000Z' }, 1],
-  ])('is right if the response is lost, and the record is %s', async (_, difference, repeats) => {
+    ['its own', 'a', {}, 0],
+    ["another call's, with another result", 'b', {}, 1],
+    ["another call's, from another time", 'a', { obValidUntil: '2099-01-01T00:00:00.000Z' }, 1],
+  ])('is right if the response is lost, and the record is %s', async (_, result, difference, repeats) => {
     const { outbox, dynamodb, requests } = setUpOutbox()
     dynamodb.on(GetCommand).resolves({})
+    await pay(outbox, result)
+    const Item = { ...requests()[0]?.items.at(-1)?.Put?.Item, ...difference }
     dynamodb.on(TransactWriteCommand).rejects(new Error('no response'))
-    dynamodb.on(TransactGetCommand).callsFake(() => ({
-      Responses: [{ Item: { ...requests()[0]?.items.at(-1)?.Put?.Item, ...difference } }],
-    }))
-    expect(await pay(outbox, 'a')).toMatchObject({ repeats })
+    dynamodb.on(TransactGetCommand).resolves({ Responses: [{ Item }] })
+    expect(await pay(outbox, 'a')).toEqual({ result, repeats })
   })
 
   it('is not called without a key, for other input, or if the call fails', async () => {
@@ -119,73 +119,5 @@ describe('one `idempotency` object', () => {
     idempotency.key = 'secret:2'
     await outbox.transact(paying('d'), { idempotency })
     expect([writes.length, warnings()]).toEqual([3, []])
-  })
-})
-
-describe('a key', () => {
-  const call = (key: string) => recordOutbox().outbox.transact(paying('a'), { idempotency: request(key) })
-
-  it.each([
-    'secret:undefined',
-    'secret null',
-    'secretundefined',
-    'null',
-    '["secret",null]',
-    'secret:undefined:1',
-    'secret#null#1',
-    'undefined:secret:1',
-    'secret:ada:',
-  ])('that has a missing value gets a warning: %s', async (key) => {
-    expect(await call(key)).toBe('a')
-    expectOneWarning('OUTBOX_KEY_WITHOUT_VALUE')
-  })
-
-  it.each([
-    'undefined-behaviour:1',
-    'ada:nullable',
-    'ada:Xq3Rnull',
-    '[null,"ada","1"]',
-    'ada:a-null-b:1',
-    'ada:Xq3/',
-    'arn:aws:iam::1:user/ada:1',
-  ])('that only contains such a word gets none: %s', async (key) => {
-    await call(key)
-    expect(warnings()).toEqual([])
-  })
-})
-
-describe('a repeat with another context', () => {
-  function setUp() {
-    let current: RequestContext = {}
-    const { outbox } = recordOutbox({ requestContext: () => current })
-    return (key: string, context: Record<string, string>) => {
-      current = { context }
-      return outbox.transact(paying(key), { idempotency: request(key) })
-    }
-  }
-
-  it.each(['tenant', 'tenantId'])('gets a warning if its `%s` differs', async (name) => {
-    const call = setUp()
-    await call('secret:1', { [name]: 'secret-a' })
-    await call('secret:1', { [name]: 'secret-b' })
-    expectOneWarning('OUTBOX_KEY_OF_TWO_TENANTS')
-  })
-
-  it('gets none if the tenant is the same or unknown, or the key has the tenant', async () => {
-    const call = setUp()
-    await call('a:1', { tenant: 'a', requestId: '1' })
-    await call('a:1', { tenant: 'a', requestId: '2' })
-    await call('a:1', {})
-    await call('b:1', { tenant: 'b' })
-    expect(warnings()).toEqual([])
-  })
-
-  it('is only compared with the last 100 keys', async () => {
-    const call = setUp()
-    for (let key = 0; key <= 100; key += 1) await call(`${key}`, { tenant: 'a' })
-    await call('0', { tenant: 'b' })
-    expect(warnings()).toEqual([])
-    await call('100', { tenant: 'b' })
-    expectOneWarning('OUTBOX_KEY_OF_TWO_TENANTS')
   })
 })

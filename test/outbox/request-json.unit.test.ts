@@ -134,6 +134,28 @@ describe('the idempotency input', () => {
     })
   })
 
+  it('cannot have parts that are shared without end', async () => {
+    let input: unknown = 'x'.repeat(100_000)
+    for (let level = 0; level < 40; level += 1) input = [input, input]
+    await expect(storedHash(input)).rejects.toMatchObject({
+      code: 'INVALID_CONFIGURATION',
+      details: { path: 'idempotency.input' },
+    })
+  })
+
+  it('can be larger than a transaction, and can share some parts', async () => {
+    const address = { city: 'Leeds' }
+    const file = 'x'.repeat(5_000_000)
+    expect(await storedHash([file, address, address])).toBe(await storedHash([file, address, { ...address }]))
+  })
+
+  it('is refused without quoting a key that is data', async () => {
+    await expect(storedHash({ roles: { 'robin@example.org': new Set() } })).rejects.toMatchObject({
+      message: expect.not.stringContaining('robin'),
+      details: { path: 'idempotency.input.roles.*' },
+    })
+  })
+
   it('cannot have an instance that contains itself', async () => {
     const payment = new Payment(5)
     await expect(storedHash(Object.assign(payment, { payment }))).rejects.toThrow(

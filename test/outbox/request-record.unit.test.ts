@@ -6,15 +6,16 @@ import {
   defineConsumer,
   defineEvent,
   mayHaveCommitted,
+  type RequestContext,
   type Transaction,
 } from '../../lib/index.js'
+import { decryptResult } from '../../lib/outbox/encrypted-result.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
-import { capturedOutput, emittedWarnings } from '../support/output.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
-const warnings = emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 const payment = () => paid.create({ aggregateId: '1', data: {} })
 const withInput = (input: unknown) => ({ idempotency: { key: 'alice:1', input } })
@@ -29,6 +30,14 @@ function pay(tx: Transaction) {
 
 function alreadyPaid(): never {
   throw new Error('already paid')
+}
+
+/** The record that a first call with this result stores. */
+async function recordOf(result: unknown, requestContext?: () => RequestContext) {
+  const { outbox, dynamodb, requests } = setUpOutbox({ requestContext })
+  dynamodb.on(GetCommand).resolves({})
+  await outbox.transact(() => result, once)
+  return requests()[0]?.items[0]?.Put?.Item ?? {}
 }
 
 describe('a repeated request', () => {
@@ -100,6 +109,88 @@ describe('a repeated request', () => {
     await expect(outbox.transact(alreadyPaid, once)).rejects.toThrow('already paid')
     await outbox.transact(pay, withInput('other'))
     expect(events).toHaveLength(1)
+  })
+})
+
+describe('a repeat with another context', () => {
+  function setUp() {
+    let current: RequestContext = {}
+    const { outbox } = recordOutbox({ requestContext: () => current })
+    return (context: Record<string, string>, result: string | undefined, key = 'k') => {
+      current = { context }
+      return outbox.transact(() => result, { idempotency: { key, input: 1 } })
+    }
+  }
+
+  it.each([
+    ['tenant', 'invoice of secret-a'],
+    ['tenantId', 'invoice of secret-a'],
+    ['tenant', undefined],
+  ])('is refused if its `%s` differs (the result is %s)', async (name, result) => {
+    const call = setUp()
+    await call({ [name]: 'secret-a' }, result)
+    await expect(call({ [name]: 'secret-b' }, 'second')).rejects.toMatchObject({
+      code: 'IDEMPOTENCY_KEY_REUSED',
+      details: { path: 'idempotency.key' },
+      message: expect.stringMatching(/^(?!.*secret).*Add the tenant to the key/),
+    })
+  })
+
+  it('gets the result if the tenant is the same, or one of the calls has none', async () => {
+    const call = setUp()
+    await call({ tenant: 'a', requestId: '1' }, 'first')
+    await call({}, 'without', 'other key')
+    expect(await call({ tenant: 'a', requestId: '2' }, 'second')).toBe('first')
+    expect(await call({}, 'second')).toBe('first')
+    expect(await call({ tenant: 'b' }, 'second', 'other key')).toBe('without')
+  })
+})
+
+describe('the stored record', () => {
+  function repeat(Item: object, options = once) {
+    const { outbox, dynamodb } = setUpOutbox({ requestContext: () => ({ context: { tenant: 'acme' } }) })
+    dynamodb.on(GetCommand).resolves({ Item: { ...Item } })
+    return outbox.transact(alreadyPaid, options)
+  }
+  const REUSED = { code: 'IDEMPOTENCY_KEY_REUSED', details: { path: 'idempotency.input' } }
+
+  it('shows neither the result nor the tenant, but a repeat can read the result', async () => {
+    const record = await recordOf({ token: 'shown-once' }, () => ({ context: { tenant: 'acme' } }))
+    expect(Object.values(record).map(String).join()).not.toMatch(/shown-once|acme/)
+    expect(await repeat(record)).toEqual({ token: 'shown-once' })
+    await expect(repeat(record, withInput('other'))).rejects.toMatchObject(REUSED)
+  })
+
+  it('has no hash that opens its result', async () => {
+    const [record, withoutResult] = [await recordOf('token'), await recordOf(undefined)]
+    for (const hash of [record['sk'], withoutResult['obInputHash']])
+      expect(decryptResult(record['obEncryptedResult'], Buffer.from(hash, 'hex'))).toBeUndefined()
+  })
+
+  it('has other bytes each time, because a key can be used again after it has expired', async () => {
+    const [first, second] = [await recordOf('token'), await recordOf('token')]
+    expect(first['obEncryptedResult']).not.toEqual(second['obEncryptedResult'])
+  })
+
+  it('has no `obInputHash` beside a result, so code for format 10 refuses the repeat', async () => {
+    expect(await recordOf('token')).not.toHaveProperty('obInputHash')
+  })
+
+  it('answers no repeat if its result was altered', async () => {
+    const record = await recordOf('token')
+    record['obEncryptedResult'][14] ^= 1
+    await expect(repeat(record)).rejects.toMatchObject(REUSED)
+  })
+
+  it.each([
+    [{ obResult: '{"id":7}' }, { id: 7 }],
+    [{}, undefined],
+  ])('of format 10 still answers its repeat, and refuses other input: %j', async (stored, result) => {
+    // Release 0.3.0 stored this hash for the input `null`.
+    const obInputHash = 'fa990d20f1083a6dfede3a610da46c9dc725e59a48107a1d8d00a7c6ff23b738'
+    const record = { outboxItem: 'request', obValidUntil: '2099-01-01T00:00:00.000Z', obInputHash, ...stored }
+    expect(await repeat(record, withInput(null))).toEqual(result)
+    await expect(repeat(record, withInput(1))).rejects.toMatchObject(REUSED)
   })
 })
 
@@ -229,8 +320,7 @@ describe('after a failed commit', () => {
     setup.dynamodb.on(TransactWriteCommand).rejects(error)
     const recordRead = setup.dynamodb.on(TransactGetCommand)
     recordRead.resolves({ Responses: [{}] })
-    const record = () => ({ ...setup.requests()[0]?.items.at(-1)?.Put?.Item, obResult: '"first"' })
-    return { ...setup, recordRead, found: () => ({ Responses: [{ Item: record() }] }) }
+    return { ...setup, recordRead, found: async () => ({ Responses: [{ Item: await recordOf('first') }] }) }
   }
   const [FAILED, CONFLICT] = ['ConditionalCheckFailed', 'TransactionConflict']
 
@@ -309,5 +399,4 @@ it('a nested idempotent request commits once, although the outer transaction fai
   const outer = () => outbox.transact(() => outbox.transact(pay, once).then(alreadyPaid))
   for (const _ of [1, 2]) await expect(outer()).rejects.toThrow('already paid')
   expect(events).toHaveLength(1)
-  expect(warnings()).toEqual([expect.stringContaining('OUTBOX_NESTED_TRANSACTION')])
 })

@@ -1,23 +1,20 @@
 // `race` is another request, which writes once between the first run's reads and its commit.
 
-import { AsyncLocalStorage } from 'node:async_hooks'
 import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import DataLoader from 'dataloader'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
-import { guardActions } from '../../lib/outbox/read-guard.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { anythingGoes } from '../support/events.js'
 import { capturedOutput, emittedWarnings } from '../support/output.js'
-import { newEvent, setUpReads } from './set-up-reads.js'
+import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()
 const warnings = emittedWarnings()
 afterEach(() => void vi.useRealTimers().unstubAllEnvs())
 
-const WARNED = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_READ: .*DataLoader/)]
 const STALE_CACHE = { code: 'CONFLICT', message: expect.stringMatching(/nothing was written.*DataLoader/) }
 
 const keyOf = (pk: string) => ({ pk, sk: '-' })
@@ -81,7 +78,7 @@ describe('a rerun that puts an item from a cache', () => {
       shop.put('a', n - 1, condition)
     }, options)
     await expect(selling).rejects.toMatchObject(STALE_CACHE)
-    expect([shop.runs, await shop.n('a'), warnings()]).toEqual([2, 5, WARNED])
+    expect([shop.runs, await shop.n('a')]).toEqual([2, 5])
   })
 
   it('does not overwrite an item that the cache knows as absent', async () => {
@@ -95,7 +92,7 @@ describe('a rerun that puts an item from a cache', () => {
     expect(await shop.n('seat')).toBe(1)
   })
 
-  it('is guarded by the earliest read, even if a run in between has read the item again', async () => {
+  it('is refused even if a run in between has read the item again', async () => {
     const shop = await setUp()
     const selling = shop.run(async () => {
       const { n } = await shop.load('a')
@@ -118,18 +115,20 @@ describe('a rerun that puts an item from a cache', () => {
       await shop.set({ a: 5, b: shop.runs })
       shop.put('a', n - 1)
     })
-    await expect(selling).rejects.toMatchObject({ ...STALE_CACHE, details: { action: 1 } })
+    await expect(selling).rejects.toMatchObject(STALE_CACHE)
     expect(shop.runs).toBe(2)
   })
 
-  it('commits if the item is unchanged, but warns', async () => {
+  it('is refused although the item is unchanged, because each run may have changed the cached object', async () => {
     const shop = await setUp()
-    await shop.run(async () => {
-      const [{ n }] = await Promise.all([shop.load('a'), shop.get('b')])
+    const selling = shop.run(async () => {
+      const [stock] = await Promise.all([shop.load('a'), shop.get('b')])
       await shop.race({ b: 9 })
-      shop.put('a', n - 1)
+      stock.n -= 1
+      shop.put('a', stock.n)
     })
-    expect([shop.runs, await shop.n('a'), warnings()]).toEqual([2, 9, WARNED])
+    await expect(selling).rejects.toMatchObject(STALE_CACHE)
+    expect([shop.runs, await shop.n('a')]).toEqual([2, 10])
   })
 })
 
@@ -204,83 +203,26 @@ describe('a correct program still commits its rerun, without a warning', () => {
   })
 })
 
-describe('a rerun whose other branch puts an item without reading it', () => {
-  const attributes = (count: number, value: unknown) =>
-    Object.fromEntries(Array.from({ length: count }, (_, index) => [`a${index}`, value]))
-
-  /** The first run reads `a`, and the second replaces it with `content`. */
-  const replaceWith = (shop: Shop, content: object, meanwhile?: () => Promise<unknown>, more = {}) =>
+describe('a rerun whose other branch replaces an item', () => {
+  /** The first run reads `a` and raises it, and the second resets it. */
+  const reset = (shop: Shop, { readsFirst }: { readsFirst: boolean }) =>
     shop.run(async () => {
-      if ((await shop.get('mode')).n)
-        return shop.unit.current().put({ Item: { ...keyOf('a'), ...content }, ...more })
-      const { n } = await shop.get('a')
-      await meanwhile?.()
+      const isReset = (await shop.get('mode')).n === 1
+      const item = isReset && !readsFirst ? undefined : await shop.get('a')
       await shop.race({ mode: 1 })
-      shop.put('a', n + 1)
+      shop.put('a', isReset ? 0 : Number(item?.n) + 1)
     })
 
-  it('commits if the item is unchanged, with the warning', async () => {
+  it('is refused if it does not read the item, because that looks like a cache', async () => {
     const shop = await setUp()
-    await replaceWith(shop, { n: 0 })
-    expect([await shop.n('a'), warnings()]).toEqual([0, WARNED])
+    await expect(reset(shop, { readsFirst: false })).rejects.toThrow('read the item in each run')
+    expect(await shop.n('a')).toBe(10)
   })
 
-  it.each([
-    ['a few', { isErased: true }],
-    ['over 100', attributes(150, 1)],
-  ])(
-    'replaces the whole item with %s attributes, although another writer has added one',
-    async (_, content) => {
-      const shop = await setUp()
-      await replaceWith(shop, content, () => shop.add(keyOf('a'), 'visits'))
-      expect(await shop.stored(keyOf('a'))).toEqual({
-        ...keyOf('a'),
-        ...content,
-        obRevision: expect.any(String),
-      })
-      expect(warnings()).toEqual(WARNED)
-    },
-  )
-
-  it.each([
-    ['changed a value, and the put has over 100 attributes', 'n', attributes(150, 1)],
-    ['added an attribute that the put sets too', 'claims', { claims: 1 }],
-  ])('gets a conflict if another writer has %s', async (_, name, content) => {
+  it('commits if it reads the item first', async () => {
     const shop = await setUp()
-    await expect(replaceWith(shop, content, () => shop.add(keyOf('a'), name))).rejects.toMatchObject(
-      STALE_CACHE,
-    )
-  })
-
-  it('gets CONDITION_FAILED if only its own condition fails', async () => {
-    const shop = await setUp()
-    const replacing = replaceWith(shop, {}, undefined, { ConditionExpression: 'attribute_not_exists(pk)' })
-    await expect(replacing).rejects.toMatchObject({ code: 'CONDITION_FAILED', details: { item: { n: 10 } } })
-  })
-
-  it('is refused by a message that names the cache if the earlier read has too many attributes', () => {
-    const stored = attributes(101, { N: '1' }) as Record<string, { N: string }>
-    const reads = [{ TableName: 'shop', Key: keyOf('a'), stored, copy: () => undefined }]
-    const options = { revision: 'r', marshallOptions: undefined, cachedReads: reads }
-    expect(() => guardActions(reads, [{ Put: { TableName: 'shop', Item: keyOf('a') } }], options)).toThrow(
-      /has 101 attributes.*DataLoader/,
-    )
-  })
-
-  it("is refused by a message that names the cache if the earlier read's values exceed the transaction's size", async () => {
-    const shop = await setUp()
-    const text = 'x'.repeat(390_000)
-    await shop.seed({ ...keyOf('a'), text })
-    const replacing = shop.run(async () => {
-      if (shop.runs === 1) await Promise.all([shop.get('a'), shop.get('mode')])
-      else for (const id of 'bcdefghijk') shop.unit.current().put({ Item: { ...keyOf(id), text } })
-      await shop.race({ mode: 1 })
-      shop.put('a', 0)
-    })
-    await expect(replacing).rejects.toMatchObject({
-      code: 'TRANSACTION_TOO_LARGE',
-      message: expect.stringContaining('DataLoader'),
-    })
+    await reset(shop, { readsFirst: true })
+    expect([shop.runs, await shop.n('a')]).toEqual([2, 0])
   })
 })
 
@@ -302,7 +244,6 @@ it('20 buyers with a DataLoader for each request sell no more than the stock of 
   const sold = results.filter(({ status }) => status === 'fulfilled').length
   expect(sold).toBeGreaterThan(0)
   expect(sold + (await n('a'))).toBe(10)
-  expect(warnings()).toEqual(WARNED)
 })
 
 describe('a consumer whose cache outlives a run of its handler', () => {
@@ -333,12 +274,11 @@ describe('a consumer whose cache outlives a run of its handler', () => {
       failures.push(errors.length)
     }
     expect(failures[0]).toBeGreaterThan(0)
-    expect([await n('a'), warnings()]).toEqual([6, WARNED])
+    expect(await n('a')).toBe(6)
   })
 })
 
 describe('the recorders', () => {
-  const outside = AsyncLocalStorage.snapshot()
   const stockTaker = defineConsumer('Stock', { events: [anythingGoes], effects: 'transaction' })
   type Work = (tx: Transaction) => Promise<void>
   type Items = ReturnType<typeof recordOutbox>['items']
@@ -356,11 +296,13 @@ describe('the recorders', () => {
     const selling = start(async (tx) => {
       if (cached === undefined) {
         cached = await tx.get<Item>({ Key: keyOf('a') })
-        await outside(() => other.outbox.transact((its) => its.put({ Item: { ...keyOf('a'), n: 5 } })))
+        await asAnotherRequest(() =>
+          other.outbox.transact((its) => its.put({ Item: { ...keyOf('a'), n: 5 } })),
+        )
       }
       tx.put({ Item: { ...cached, n: Number(cached?.n) - 1 } })
     }, other.items)
     await expect(selling).rejects.toMatchObject(STALE_CACHE)
-    expect([other.items.get({ Key: keyOf('a') }), warnings()]).toMatchObject([{ n: 5 }, WARNED])
+    expect(other.items.get({ Key: keyOf('a') })).toMatchObject({ n: 5 })
   })
 })

@@ -28,17 +28,29 @@ async function warningsAfter(work: (tx: Transaction, run: number) => void): Prom
   return warnings()
 }
 
-describe('a later run that has lost its events gets a warning', () => {
-  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret).*--disable-warning/)]
-
-  it('if they were created before the call', async () => {
+describe('a later run that leaves out an event from before the call', () => {
+  it.each([
+    ['has no other event', 0],
+    ['has an event of its own', 1],
+  ])('gets a conflict and no further run, if it %s', async (_, own) => {
+    const { outbox, failNext, writes, events } = recordOutbox({ clock: new FakeClock() })
+    failNext(new OutboxError('CONFLICT', 'Someone was faster'))
     const pending = [payment('secret')]
-    const work = (tx: Transaction, run: number) => {
-      save(tx, run)
-      tx.publish(...pending.splice(0))
+    let runs = 0
+    const work = (tx: Transaction) => {
+      save(tx, ++runs)
+      tx.publish(...pending.splice(0), ...Array.from({ length: own }, () => payment('1')))
     }
-    expect(await warningsAfter(work)).toEqual(warned)
+    await expect(outbox.transact(work, { attempts: 5 })).rejects.toMatchObject({
+      code: 'CONFLICT',
+      message: expect.stringMatching(/^(?!.*secret).*`pullEvents\(\)`/),
+    })
+    expect([runs, writes, events]).toEqual([2, [], []])
   })
+})
+
+describe('a later run that has lost its own events gets a warning', () => {
+  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret).*--disable-warning/)]
 
   it('if they were made from facts that are gone, and it has read a newer version', async () => {
     const facts = ['secret']

@@ -1,4 +1,4 @@
-import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { GetCommand, TransactGetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineEvent, mayHaveCommitted, OutboxError, type Transaction } from '../../lib/index.js'
@@ -103,7 +103,9 @@ describe('`transact` does not run the work again', () => {
   it('after a failed condition in a nested transaction', async () => {
     const { outbox, dynamodb } = setUpOutbox()
     dynamodb.on(TransactWriteCommand).rejects(conditionFailed())
-    const work = vi.fn(() => outbox.transact(makeWork()))
+    dynamodb.on(GetCommand).resolves({})
+    dynamodb.on(TransactGetCommand).resolves({ Responses: [{}] })
+    const work = vi.fn(() => outbox.transact(makeWork(), { idempotency: { key: 'inner', input: 1 } }))
     await expect(outbox.transact(work, { attempts: 5 })).rejects.toMatchObject({ code: 'CONDITION_FAILED' })
     expect(work).toHaveBeenCalledOnce()
   })

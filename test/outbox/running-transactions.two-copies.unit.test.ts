@@ -7,9 +7,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest'
 import { defineConsumer } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
-import { emittedWarnings } from '../support/output.js'
 
-const warnings = emittedWarnings()
 let directory: string
 /** `recordOutbox` from a second copy of the package. */
 let recordOtherOutbox: typeof recordOutbox
@@ -43,7 +41,7 @@ it.each([
   })
 })
 
-it("a `transact` inside another copy's transaction warns", async () => {
-  await recordOutbox().outbox.transact(() => recordOtherOutbox().outbox.transact(() => undefined))
-  expect(warnings()).toEqual([expect.stringContaining('OUTBOX_NESTED_TRANSACTION')])
+it("a `transact` without a key inside another copy's transaction is refused", async () => {
+  const inner = () => recordOtherOutbox().outbox.transact((tx) => tx.publish(payment('o-1')))
+  await expect(recordOutbox().outbox.transact(inner)).rejects.toMatchObject({ code: 'NO_TRANSACTION' })
 })

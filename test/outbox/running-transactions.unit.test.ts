@@ -9,31 +9,49 @@ import { emittedWarnings } from '../support/output.js'
 
 const warnings = emittedWarnings()
 describe('nested transactions', () => {
-  const nested = [expect.stringMatching(/^OUTBOX_NESTED_TRANSACTION: .*`tx\.publish`/)]
+  const NESTED = { code: 'NO_TRANSACTION', message: expect.stringMatching(/outer `tx`.*`idempotency` key/) }
   const payments = defineConsumer('Payments', { events: [orderPaid], effects: 'transaction' })
   const publish = (outbox: Outbox) => outbox.transact((tx) => tx.publish(payment('o-2')))
 
-  it('an inner `transact` commits even if the outer one fails, and warns once', async () => {
+  it('an inner `transact` without a key is refused, and neither transaction commits', async () => {
     const { outbox, events } = recordOutbox()
-    const done = outbox.transact(async () => {
+    const done = outbox.transact(async (tx) => {
+      tx.publish(payment('o-1'))
       await publish(outbox)
-      await publish(outbox)
-      throw new Error('No')
     })
-    await expect(done).rejects.toThrow('No')
-    expect(events).toHaveLength(2)
-    expect(warnings()).toEqual(nested)
+    await expect(done).rejects.toMatchObject(NESTED)
+    expect(events).toEqual([])
   })
 
   it.each([true, false])(
-    '`transact` warns inside a transactional inbox (with an outbox: %s)',
+    '`transact` is refused inside a transactional inbox (with an outbox: %s)',
     async (hasOutbox) => {
       const handlers = (outbox: Outbox) => ({ OrderPaid: () => publish(outbox) })
-      const { deliver } = recordConsumer(payments, hasOutbox ? handlers : handlers(recordOutbox().outbox))
-      await deliver(payment('o-1'))
-      expect(warnings()).toEqual(nested)
+      const other = recordOutbox()
+      const { deliver, events } = recordConsumer(payments, hasOutbox ? handlers : handlers(other.outbox))
+      await expect(deliver(payment('o-1'))).rejects.toMatchObject(NESTED)
+      expect([events, other.events]).toEqual([[], []])
     },
   )
+
+  it('an inner `transact` may read and check without a key', async () => {
+    const Key = { pk: 'a', sk: '-' }
+    const { outbox } = recordOutbox({ items: [{ ...Key, n: 1 }] })
+    const read = () =>
+      outbox.transact((tx) => {
+        tx.check({ Key: { ...Key, pk: 'b' }, ConditionExpression: 'attribute_not_exists(pk)' })
+        return tx.get({ Key })
+      })
+    expect(await outbox.transact(read)).toMatchObject({ n: 1 })
+  })
+
+  it('an inner `transact` with a key commits once, although the outer one runs three times', async () => {
+    const { outbox, events } = recordOutbox()
+    const invoice = () =>
+      outbox.transact((tx) => tx.publish(payment('o-2')), { idempotency: { key: 'invoice:1', input: 1 } })
+    for (const _ of [1, 2, 3]) await outbox.transact(invoice)
+    expect(events).toHaveLength(1)
+  })
 
   it('`tx.publish` in a transactional inbox publishes once despite a retry, without a warning', async () => {
     const { deliver, events, failNext } = recordConsumer(payments, () => ({
@@ -47,7 +65,7 @@ describe('nested transactions', () => {
     expect(warnings()).toEqual([])
   })
 
-  it('`transact` does not warn in parallel with another one, or after the outer one has ended', async () => {
+  it('`transact` needs no key in parallel with another one, or after the outer one has ended', async () => {
     const { outbox, events } = recordOutbox()
     let later: Promise<void> | undefined
     const outer: Promise<void> = outbox.transact(async () => {
@@ -83,10 +101,11 @@ describe('several outboxes', () => {
   it("`enqueue` finds the right outbox's transaction if two are nested", async () => {
     const [outer, inner] = [recordOutbox(), recordOutbox()]
     await outer.outbox.transact(async () => {
-      await inner.outbox.transact(() => {
+      const enqueueBoth = () => {
         outer.outbox.enqueue(happened('outer'))
         inner.outbox.enqueue(happened('inner'))
-      })
+      }
+      await inner.outbox.transact(enqueueBoth, { idempotency: { key: 'inner', input: 1 } })
       expect(() => inner.outbox.enqueue(happened('late'))).toThrow('outside a transaction')
     })
     expect(outer.events).toMatchObject([{ data: { text: 'outer' } }])

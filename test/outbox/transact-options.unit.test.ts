@@ -2,28 +2,21 @@ import { describe, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { payment } from '../support/events.js'
-import { emittedWarnings } from '../support/output.js'
 
-const warnings = emittedWarnings()
 const makeWork = () => vi.fn((tx: Transaction) => tx.publish(payment('o-1')))
 
 describe('the options of `transact`', () => {
-  it('accepts the index that `map` passes, without a warning', async () => {
+  it('accepts the index that `map` passes', async () => {
     const { outbox, events } = recordOutbox()
     await Promise.all([makeWork(), makeWork()].map(outbox.transact.bind(outbox)))
-    expect([events.length, warnings()]).toEqual([2, []])
+    expect(events).toHaveLength(2)
   })
 
-  it.each([{ idempotencyKey: 'a' }, 'a key', Promise.resolve({})])(
-    'warns about %o, and still commits',
-    async (options) => {
-      const { outbox, events } = recordOutbox()
-      await outbox.transact(makeWork(), options as object)
-      expect([events.length, warnings()]).toEqual([1, [expect.stringContaining('OUTBOX_UNKNOWN_OPTION')]])
-    },
-  )
-
-  it.each<[string, object]>([
+  it.each<[string, unknown]>([
+    ['options', { idempotencyKey: 'secret' }],
+    ['options', { key: 'secret', input: 1 }],
+    ['options', 'a bare secret key'],
+    ['options', Promise.resolve({})],
     ['attempts', { attempts: 0 }],
     ['attempts', { attempts: Number.POSITIVE_INFINITY }],
     ['onRepeat', { onRepeat: true }],
@@ -35,7 +28,7 @@ describe('the options of `transact`', () => {
     ['idempotency.ttlSeconds', { idempotency: { key: 'secret', input: 1, ttlSeconds: Date.now() } }],
   ])('refuses an invalid `%s` before the work runs (%#)', async (path, options) => {
     const work = makeWork()
-    await expect(recordOutbox().outbox.transact(work, options)).rejects.toMatchObject({
+    await expect(recordOutbox().outbox.transact(work, options as object)).rejects.toMatchObject({
       code: 'INVALID_CONFIGURATION',
       details: { path },
       message: expect.not.stringContaining('secret'),

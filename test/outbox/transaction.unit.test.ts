@@ -3,10 +3,9 @@ import type { Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
 import { anythingGoes } from '../support/events.js'
 import { setUpOutbox } from '../support/mocked-outbox.js'
-import { capturedOutput, emittedWarnings } from '../support/output.js'
+import { capturedOutput } from '../support/output.js'
 
 capturedOutput()
-const warnings = emittedWarnings()
 const keys = { partitionKey: 'pk', sortKey: 'sk' }
 const Key = { pk: 'a', sk: 'b' }
 
@@ -41,21 +40,22 @@ describe('an action that DynamoDB would reject', () => {
   })
 })
 
-it.each<[string, (tx: Transaction, table: { TableName?: string }) => void]>([
+it.each<[string, (tx: Transaction, table: { TableName?: string }) => unknown]>([
   ['put', (tx, table) => tx.put({ ...table, Item: Key })],
   ['update', (tx, table) => tx.update({ ...table, Key, UpdateExpression: 'REMOVE a' })],
   ['delete', (tx, table) => tx.delete({ ...table, Key })],
   ['check', (tx, table) => tx.check({ ...table, Key, ConditionExpression: 'attribute_exists(a)' })],
-])('`tx.%s` with `TableName: undefined` uses the default table, and warns once', async (method, add) => {
+  ['get', (tx, table) => tx.get({ ...table, Key })],
+])('`tx.%s` refuses a `TableName` without a value, but needs none', async (method, add) => {
   const { outbox, writes } = recordOutbox()
-  await outbox.transact((tx) => add(tx, {}))
-  await outbox.transact((tx) => add(tx, { TableName: 'baskets' }))
-  expect(warnings()).toEqual([])
-
-  await outbox.transact((tx) => add(tx, { TableName: undefined }))
-  await outbox.transact((tx) => add(tx, { TableName: undefined }))
-  expect(writes[2]).toEqual(writes[0])
-  expect(warnings()).toEqual([expect.stringMatching(`^OUTBOX_UNDEFINED_TABLE: .*tx.${method}`)])
+  for (const TableName of [undefined, null as never, ''])
+    await expect(outbox.transact((tx) => add(tx, { TableName }))).rejects.toMatchObject({
+      code: 'INVALID_CONFIGURATION',
+      message: expect.stringMatching(`\`tx.${method}\`.*leave \`TableName\` out`),
+    })
+  expect(writes).toEqual([])
+  for (const table of [{}, { TableName: 'baskets' }]) await outbox.transact((tx) => add(tx, table))
+  expect(writes).toHaveLength(method === 'get' ? 0 : 2)
 })
 
 const event = anythingGoes.create({ aggregateId: '1', data: {} })

@@ -155,11 +155,12 @@ it("a `run` inside another outbox's transaction says to share one object", async
   expect(writes).toEqual([])
 })
 
-it('a `transact` inside `run` commits by itself, and its warning names the class', async () => {
+it('a `transact` without a key inside `run` is refused, and its error names the class', async () => {
   const { outbox, run, save, writes } = setUp()
-  await expect(run(() => outbox.transact(() => save()).then(refuse))).rejects.toBe(REFUSAL)
-  expect(writes).toHaveLength(1)
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_NESTED_TRANSACTION: .*`OutboxUnitOfWork`/)])
+  await expect(run(() => outbox.transact(() => save()))).rejects.toMatchObject(
+    noTransaction('`OutboxUnitOfWork`'),
+  )
+  expect(writes).toEqual([])
 })
 
 it('an item that one use case has saved can be neither read nor saved by the next', async () => {
