@@ -237,7 +237,11 @@ describe('a construct of your own, in another stack', () => {
   it('keeps its table up to date', async () => {
     await placeOrder('46')
     const key = { pk: 'SHIPMENT#46', sk: 'SHIPMENT' }
-    expect(await itemOf('Warehouse/Shipments/Table', key)).toEqual({ ...key, total: 20 })
+    expect(await itemOf('Warehouse/Shipments/Table', key)).toEqual({
+      ...key,
+      total: 20,
+      obRevision: expect.any(String),
+    })
   })
 
   it("holds its consumer's alarms, which notify the outbox's topic", () => {
