@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { putDropRecord, readRecords } from '../../cli/commands/shared/events/drop-records.js'
-import { createConsumer, defineConsumer } from '../../lib/index.js'
+import { createConsumer, defineConsumer, Outbox } from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { masked, record } from './record-format.js'
 import {
@@ -20,6 +20,7 @@ import {
   paid,
   recording,
   request,
+  requestAs,
   SKIP,
   setUpFormats,
   succeeded,
@@ -34,11 +35,10 @@ const engine = setUpFormats()
 
 // If this fails, you have changed what is stored. That is a new format, which needs a recording of its own.
 it("the newest recording is what today's code writes", async () => {
-  const { rateLimit: _, ...inTables } = recording(10)
-  expect(masked(await record(engine))).toEqual(masked(inTables))
+  expect(masked(await record(engine))).toEqual(masked(recording(11)))
 })
 
-describe.each([1, 2, 3, 4, 5, 6, 10])('with the rows of format %i', (format) => {
+describe.each([1, 2, 3, 4, 5, 6, 10, 11])('with the rows of format %i', (format) => {
   const { rows, mixed, inProgress } = recording(format)
 
   it("a consumer handles an aggregate in order, and continues with today's events", async () => {
@@ -68,7 +68,7 @@ describe.each([1, 2, 3, 4, 5, 6, 10])('with the rows of format %i', (format) => 
   })
 })
 
-describe.each([3, 4, 5, 6, 10])('in format %i', (format) => {
+describe.each([3, 4, 5, 6, 10, 11])('in format %i', (format) => {
   const { rows, holding = [], operated, transformed = [], request: requested, tries } = recording(format)
 
   it('a held event is handled from its copy, and not again from its message', async () => {
@@ -112,7 +112,7 @@ describe.each([3, 4, 5, 6, 10])('in format %i', (format) => {
 
 const positionIn = (inbox: readonly Item[] = []) => inbox.filter(({ sk }) => sk === 'ORDER')
 
-describe.each([4, 5, 6, 10])("with format %i's marks in the inbox", (format) => {
+describe.each([4, 5, 6, 10, 11])("with format %i's marks in the inbox", (format) => {
   const { rows, failing, unheld, unstarted, unordered = [], holding } = recording(format)
 
   /** Delivers today's events with these versions to a consumer that starts anywhere. */
@@ -159,4 +159,24 @@ it("format 6's drop of a missing event is read and written whole", async () => {
   expect(drops.map((drop) => putDropRecord(outbox, drop).Item)).toEqual([
     { ...item, sk: expect.stringContaining(`${drops[0]?.droppedAt}#`) },
   ])
+})
+
+describe('in format 11', () => {
+  const { tenantRequest, user } = recording(11)
+
+  it("a request without a result is a repeat for its own tenant, and another tenant's is refused", async () => {
+    const table = await tableWith(engine, [tenantRequest])
+    await requestAs(table, 'north')
+    await expect(requestAs(table, 'south')).rejects.toMatchObject({ code: 'IDEMPOTENCY_KEY_REUSED' })
+    expect(await items(table)).toEqual([tenantRequest])
+  })
+
+  it('the items that were written without a read are read without their revisions', async () => {
+    const { tableName, client } = await tableWith(engine, user?.unread)
+    const keys = ['PUT', 'UPDATED'].map((pk) => ({ pk, sk: 'TOTAL' }))
+    const read = await new Outbox({ tableName, client, source: 'things' }).transact((tx) =>
+      Promise.all(keys.map((Key) => tx.get({ Key }))),
+    )
+    expect(read).toEqual(keys.map((Key) => ({ ...Key, n: 1 })))
+  })
 })

@@ -1,9 +1,10 @@
-// Runs today's code, and collects what it stores. For a new format, save the result as `formats/<number>.json`.
+// Runs today's code, and collects what it stores. For a new format, save `toText` of it as `formats/<number>.json`.
 import { z } from 'zod'
 import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
+import { Outbox } from '../../lib/index.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
   batchOf,
@@ -22,6 +23,7 @@ import {
   paid,
   type Recording,
   request,
+  requestAs,
   SKIP,
   unordered,
   write,
@@ -53,6 +55,10 @@ export async function record(engine: Engine): Promise<Recording> {
     holding: await stored(engine, (inbox) => ledger(inbox)(early, context)),
     operated: [putDropRecord(outbox, DROP), putSkipRecord(outbox, SKIP)].map(({ Item = {} }) => Item),
     request: (await stored(engine, (inbox) => request(inbox, 1))).find((item) => 'outboxItem' in item),
+    tenantRequest: (await stored(engine, (inbox) => requestAs(inbox, 'north'))).find(
+      (item) => 'outboxItem' in item,
+    ),
+    user: { unread: await stored(engine, writeUnread) },
     tries: await lateTry(await engine.table(), rows),
     failing: await stored(engine, failAsCopy),
     unheld: await stored(engine, (inbox) => eager(inbox)(first, context)),
@@ -62,6 +68,17 @@ export async function record(engine: Engine): Promise<Recording> {
     unordered: await stored(engine, (inbox) => unordered(inbox)(first, context)),
     recovered: await recovered(await engine.table()),
   }
+}
+
+function writeUnread({ tableName, client }: EngineTable): Promise<void> {
+  return new Outbox({ tableName, client, source: 'things' }).transact((tx) => {
+    tx.put({ Item: { pk: 'PUT', sk: 'TOTAL', n: 1 } })
+    tx.update({
+      Key: { pk: 'UPDATED', sk: 'TOTAL' },
+      UpdateExpression: 'ADD n :one',
+      ExpressionAttributeValues: { ':one': 1 },
+    })
+  })
 }
 
 /** Takes over the empty inbox of a consumer that was called `books`. */
@@ -88,10 +105,17 @@ async function stored(engine: Engine, work: (table: EngineTable) => Promise<unkn
     .toSorted((a, b) => key(a).localeCompare(key(b)))
 }
 
+export function toText(value: Recording): string {
+  const withoutBytes = (_: string, member: unknown) =>
+    member instanceof Uint8Array ? { base64: Buffer.from(member).toString('base64') } : member
+  return `${JSON.stringify(value, withoutBytes, 2)}\n`
+}
+
 /** Hides the IDs, hashes, times and random suffixes that differ in each run. */
 export function masked(value: Recording): unknown {
   return JSON.parse(
-    JSON.stringify(value)
+    toText(value)
+      .replace(/(?<="(?:base64|obRevision)": ")[^"]+/g, (random) => 'x'.repeat(random.length))
       .replace(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'id')
       .replace(/(?<=data\.total\\":\\")[\w-]{12}/g, 'hash')
       .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z(#[0-9a-f]+)?/g, 'time'),

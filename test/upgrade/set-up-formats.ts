@@ -35,6 +35,8 @@ export interface Recording {
   readonly operated?: readonly Item[]
   /** Since format 3: the record of an idempotency key. */
   readonly request?: Item
+  /** Since format 11: the record of a tenant's key, whose call had no result. */
+  readonly tenantRequest?: Item
   /** Since format 3: the count of a message's tries after `giveUpAfter`. */
   readonly tries?: Item
   /** Since format 4: the inbox of an ordered consumer, after the last of `rows` has failed as a copy. */
@@ -53,6 +55,8 @@ export interface Recording {
   readonly replays?: Readonly<Record<string, Item>>
   /** Since format 6: what `drop` wrote in a local cloud for an event that never reached its consumer. */
   readonly droppedMissing?: Item
+  /** Since format 11: items of the app, after a `tx.put` and a `tx.update` that had not read them. */
+  readonly user?: { readonly unread: readonly Item[] }
   /** Since format 9: the items of a rate limit's table. */
   readonly rateLimit?: Readonly<Record<string, Item>>
 }
@@ -73,8 +77,11 @@ export function setUpFormats(): Engine {
   return useDynamoDbEngine()
 }
 
+/** JSON has no bytes, so a recording has `{ base64 }` in their place. */
 export const recording = (format: number): Recording =>
-  JSON.parse(readFileSync(new URL(`formats/${format}.json`, import.meta.url), 'utf8'))
+  JSON.parse(readFileSync(new URL(`formats/${format}.json`, import.meta.url), 'utf8'), (_, value) =>
+    value?.base64 === undefined ? value : new Uint8Array(Buffer.from(value.base64, 'base64')),
+  )
 
 /** A new table that has these items. */
 export async function tableWith(
@@ -270,4 +277,13 @@ export function request({ tableName, client }: EngineTable, step: number) {
     tx.publish(changed.create({ aggregateId: 'a', data: { step } }))
     return { step }
   }, ONCE)
+}
+
+/** Sends the same request each time, as this tenant. It has no result. */
+export function requestAs({ tableName, client }: EngineTable, tenant: string) {
+  const requestContext = () => ({ context: { tenant } })
+  return new Outbox({ tableName, client, source: 'things', requestContext }).transact(
+    (tx) => tx.publish(changed.create({ aggregateId: 'a', data: { step: 1 } })),
+    ONCE,
+  )
 }

@@ -102,7 +102,10 @@ it.each(STACKS)(
       )
       expect(losses, round).toEqual([])
 
-      expect(await app.write(request), 'a repeated request').toBe(eventId)
+      // The last release cannot decrypt a result of format 11. It must neither commit again, nor return `undefined`.
+      const repeat = await app.cloud.invoke('Shop/WriterFunction', request)
+      if (version === today) expect(repeat).toMatchObject({ kind: 'success', payload: eventId })
+      else expect(JSON.stringify(repeat)).toContain('This idempotency key was already used')
       await finishWork(app, round)
       await expectEachEffectOnce(app, `after the ${round}`)
 
