@@ -99,7 +99,8 @@ async function expectTransaction(who: string, args: readonly string[], cwd: stri
     await runCommand('node', args, { cwd, env })
     assert.equal(requests.length, 1)
     const [order, row] = requests[0]?.TransactItems ?? []
-    assert.deepEqual(order?.Put?.Item, { pk: { S: 'ORDER#o-1' }, sk: { S: 'ORDER' }, total: { N: '7' } })
+    const { obRevision: _, ...item } = order?.Put?.Item ?? {}
+    assert.deepEqual(item, { pk: { S: 'ORDER#o-1' }, sk: { S: 'ORDER' }, total: { N: '7' } })
     assert.match(row?.Put?.Item?.['obShard']?.S ?? '', /^P#eu-west-1#/)
   } catch (cause) {
     throw new Error(`${who} did not write its transaction. ${cause}`, { cause })

@@ -13,9 +13,11 @@ import { decryptResult } from '../../lib/outbox/encrypted-result.js'
 import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
-import { capturedOutput } from '../support/output.js'
+import { capturedOutput, emittedWarnings } from '../support/output.js'
 
 capturedOutput()
+// These tests pass one `idempotency` object with different callbacks, which gets a warning.
+emittedWarnings()
 const paid = defineEvent('Paid', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 const payment = () => paid.create({ aggregateId: '1', data: {} })
 const withInput = (input: unknown) => ({ idempotency: { key: 'alice:1', input } })

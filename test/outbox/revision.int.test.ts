@@ -151,7 +151,8 @@ describe('a recorder shows', () => {
   it('a put without the revision', async () => {
     const { outbox, writes, items } = recordOutbox()
     await outbox.transact(put({}))
-    expect([writes[0]?.Put?.Item, items.get({ Key })]).toEqual([MEMBER, MEMBER])
+    expect(writes).toEqual([{ Put: expect.objectContaining({ Item: MEMBER }) }])
+    expect(items.get({ Key })).toEqual(MEMBER)
   })
 
   it.each([
@@ -164,7 +165,7 @@ describe('a recorder shows', () => {
   ])('the update `%s` as it was written', async (expression) => {
     const { outbox, writes } = recordOutbox({ tableName: 'gym' })
     await outbox.transact(update(expression))
-    const { ReturnValuesOnConditionCheckFailure: _, ...recorded } = { ...writes[0]?.Update }
+    const { ReturnValuesOnConditionCheckFailure: _, ...recorded } = Object(writes[0]?.['Update'])
     expect([recorded, warnings()]).toEqual([{ TableName: 'gym', ...updateOf(expression) }, []])
   })
 })

@@ -120,11 +120,11 @@ export class BadWeekend {
     await this.db.put({ TableName: this.cloud.physicalId(table), Item })
   }
 
-  /** The items whose `pk` has this prefix, sorted by their keys. */
+  /** The items whose `pk` has this prefix, sorted by their keys, and without their revisions. */
   async items(prefix: string, table: string = this.#service.table): Promise<Item[]> {
     const all: Item[] = []
     const pages = paginateScan({ client: this.db }, { TableName: this.cloud.physicalId(table) })
-    for await (const { Items = [] } of pages) all.push(...Items)
+    for await (const { Items = [] } of pages) all.push(...Items.map(({ obRevision: _, ...item }) => item))
     const keyOf = ({ pk, sk }: Item): string => `${pk} ${sk}`
     return all
       .filter(({ pk }) => String(pk).startsWith(prefix))

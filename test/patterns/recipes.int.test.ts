@@ -214,12 +214,7 @@ it("a foreign event's unique key credits each payment once, however often and la
   await sendPayment('first', 100)
   await sendPayment('second', 20)
   await weekend.redrive('Credits')
-  expect(await weekend.items('ACCOUNT#ann')).toContainEqual({
-    pk: 'ACCOUNT#ann',
-    sk: 'BALANCE',
-    cents: 120,
-    obRevision: expect.any(String),
-  })
+  expect(await weekend.items('ACCOUNT#ann')).toContainEqual({ pk: 'ACCOUNT#ann', sk: 'BALANCE', cents: 120 })
 })
 
 describe('the email recipe', () => {
