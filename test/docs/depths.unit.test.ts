@@ -8,15 +8,16 @@ import * as z from 'zod'
 const page = readFileSync(new URL('../../docs/writing.md', import.meta.url), 'utf8').split('\n')
 const noted = defineEvent('Noted', { version: 1, aggregateType: 'Note', schema: z.looseObject({}) })
 
-function nest(levels: number): unknown {
-  return levels === 0 ? 'leaf' : [nest(levels - 1)]
+function nest(levels: number): unknown[] {
+  return [levels === 1 ? 'leaf' : nest(levels - 1)]
 }
 
-const cases: [row: string, name: string, commit: (outbox: Outbox, value: unknown) => Promise<unknown>][] = [
+const cases: [row: string, name: string, commit: (outbox: Outbox, value: unknown[]) => Promise<unknown>][] = [
   [
     "an item's attribute",
     'an attribute',
-    (outbox, value) => outbox.transact((tx) => tx.put({ Item: { pk: 'a', sk: 'b', value } })),
+    // Its innermost value counts, so it has one list less.
+    (outbox, [value]) => outbox.transact((tx) => tx.put({ Item: { pk: 'a', sk: 'b', value } })),
   ],
   [
     "a field of an event's `data`",
