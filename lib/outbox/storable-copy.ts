@@ -6,7 +6,7 @@ import { OutboxError, type OutboxErrorCode } from '../errors.js'
 import { LONE_SURROGATE } from '../event/check-input.js'
 import { ITEM_MAX_DEPTH, TRANSACTION_MAX_BYTES } from '../limits.js'
 import { shownKey } from '../util/field-name.js'
-import { isObject } from '../util/guards.js'
+import { isObject, usesPrivateMembers } from '../util/guards.js'
 import { nameAction, type OfHandler } from './action-names.js'
 import { asBytes, isNumber } from './transact-item.js'
 
@@ -66,8 +66,7 @@ function copy(value: unknown, depth: number, budget: Budget): unknown {
   if (Array.isArray(value)) return copyList(value, depth + 1, budget)
   if (types.isSet(value)) return copySet(value, budget)
   if (types.isMap(value)) return copyMap(value, depth + 1, budget)
-  if (isMarshalledAsMap(value))
-    return copyMembers(value, Object.create(Object.getPrototypeOf(value)), depth + 1, budget)
+  if (isMarshalledAsMap(value)) return copyInstance(value, depth + 1, budget)
   if (isNumber(value)) return value
   // The SDK stores `new Boolean(false)` as true.
   if (types.isBoxedPrimitive(value)) return copy(value.valueOf(), depth, budget)
@@ -141,6 +140,16 @@ function copyMap(map: ReadonlyMap<unknown, unknown>, depth: number, budget: Budg
   return new Map(Array.from(map, ([key, member]) => [key, copy(member, depth, budget)]))
 }
 
+function copyInstance(instance: object, depth: number, budget: Budget): object {
+  const prototype: object | null = Object.getPrototypeOf(instance)
+  const members = copyMembers(instance, Object.create(prototype), depth, budget)
+  if (Object.keys(members).length === 0 && usesPrivateMembers(prototype?.constructor))
+    throw new Unstorable(
+      'an instance with only private fields, which the SDK cannot see. Convert it to a plain object',
+    )
+  return members
+}
+
 /** As in the SDK, this includes inherited getters. Their values are copied, because they may read private state. */
 function copyMembers(from: object, to: Record<string, unknown>, depth: number, budget: Budget): object {
   for (const name in from)
@@ -155,7 +164,8 @@ function copyMembers(from: object, to: Record<string, unknown>, depth: number, b
       if (error instanceof Unstorable) error.keys.unshift(name)
       throw error
     }
-  return to
+  // The SDK finds a value's type by `constructor.name`, even if that is the caller's data.
+  return depth > 0 && Object.hasOwn(to, 'constructor') ? new Map(Object.entries(to)) : to
 }
 
 /** A `NumberValue` marshals itself, and a built-in such as a `Date` has no properties to copy. */

@@ -51,7 +51,8 @@ export function withStoredDigits(
       const place = `${path}=${value}`
       const count = uses.get(place) ?? 0
       uses.set(place, count + 1)
-      const text = digits.get(place)?.[count]
+      // It is not known which of several equal numbers is the new one, so they all get the digits.
+      const text = digits.get(place)?.[count] ?? digits.get(place)?.[0]
       return text === undefined ? value : NumberValueImpl.from(text)
     }
     if (Array.isArray(value)) return value.map((element) => restore(element, `${path}[]`))

@@ -30,6 +30,8 @@ export class TransactionState {
   /** Whether the callback has returned, and the commit goes ahead. */
   isSealed = false
   readonly joined: JoinedWork = { pending: 0 }
+  /** The first call of `tx` that was refused for its arguments. */
+  #mistake: unknown
   readonly #transaction: object
   readonly #defaultTable: string
   readonly #added: { readonly kind: keyof TransactItem; readonly action: AddedAction<Action> }[] = []
@@ -49,6 +51,16 @@ export class TransactionState {
     return this.events.length > 0 || this.actions.some(({ ConditionCheck }) => ConditionCheck === undefined)
   }
 
+  /** Runs a check of a call's arguments. Code that catches its error must not commit without that read or write. */
+  check<Result>(checkArguments: () => Result): Result {
+    try {
+      return checkArguments()
+    } catch (error) {
+      this.#mistake ??= error
+      throw error
+    }
+  }
+
   /** @param method is the name that errors give the call */
   add(kind: keyof TransactItem, action: Action, method: string): void {
     this.actions.push({ [kind]: action })
@@ -57,12 +69,14 @@ export class TransactionState {
 
   /**
    * Replaces the actions with copies, so that the caller can no longer change them.
-   * @throws OutboxError INVALID_CONFIGURATION or TRANSACTION_TOO_LARGE if an action has changed, or cannot be stored whole
+   * @throws OutboxError INVALID_CONFIGURATION or TRANSACTION_TOO_LARGE if a call was refused, or an action has changed or
+   * cannot be stored whole
    * @throws the error of a failed read, if its item is written without a condition
    * @throws OutboxError NO_TRANSACTION if a read is pending
    */
   seal(): void {
     const { readSet, actions } = this
+    if (this.#mistake !== undefined) throw this.#mistake
     readSet?.assertFinished()
     const handler = handlerTransactions().get(this.#transaction)
     for (const [index, { kind, action }] of this.#added.entries())

@@ -14,3 +14,8 @@ const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 export function isUuid(value: unknown): boolean {
   return typeof value === 'string' && UUID.test(value)
 }
+
+/** Whether a class has members such as `#total`. Only its source text shows them. */
+export function usesPrivateMembers(type: unknown): boolean {
+  return typeof type === 'function' && Function.prototype.toString.call(type).includes('.#')
+}

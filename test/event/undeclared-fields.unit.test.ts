@@ -20,6 +20,12 @@ it.each<[string, StandardSchemaV1, unknown]>([
   ['data.passwordHash', type({ name: 'string.trim' }), stored],
   ['data', person.or({ firm: 'string' }), stored],
   ['data.inside[0].passwordHash', folder, { ...ada, inside: [stored] }],
+  [
+    'data.user.passwordHash',
+    type({ user: person }).pipe(({ user }) => ({ customer: user })),
+    { user: stored },
+  ],
+  ['data[1].passwordHash', person.array().pipe((all) => all.slice(1)), [ada, stored]],
   ['data.*', person, { ...ada, 'secret@example.org': 1 }],
 ])('an ArkType schema that keeps the undeclared `%s` is refused (%#)', (path, schema, data) => {
   expect(thrownBy(() => published(schema, data))).toMatchObject({
@@ -35,6 +41,7 @@ it.each<[string, StandardSchemaV1, unknown]>([
   ['an index signature', type({ name: 'string', '[string]': 'unknown' }), stored],
   ['an open object', type({ user: 'object' }), { user: stored }],
   ['an intersection', person.and({ passwordHash: 'string' }), stored],
+  ['the fields of two branches of a union', person.or({ firm: 'string' }), { ...ada, firm: 'Acme' }],
   ['a recursive schema', folder, { ...ada, inside: [ada] }],
   ['`z.looseObject`', z.looseObject({ name: z.string() }), stored],
 ])('data is published whole with %s', (_, schema, data) => {
@@ -49,6 +56,7 @@ it.each<[string, StandardSchemaV1, unknown]>([
     stored,
   ],
   ['a transform leaves it out', person.pipe(({ name }) => ({ name })), stored],
+  ['it is undefined in a union', person.or({ firm: 'string' }), { ...ada, passwordHash: undefined }],
   ['it is undefined', person, { ...ada, passwordHash: undefined }],
 ])('an undeclared field is no error if %s', (_, schema, data) => {
   expect(published(schema, data)).toEqual(ada)

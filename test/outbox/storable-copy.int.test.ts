@@ -37,6 +37,11 @@ it.each<[string, unknown, unknown]>([
   ['a Set of buffers', new Set([buffer]), new Set([Uint8Array.of(1, 2, 3, 4)])],
   ['a Map', new Map([[1, [buffer]]]), { 1: [Uint8Array.of(1, 2, 3, 4)] }],
   ['a boxed boolean', Object(false), false],
+  [
+    'a map with a member `constructor`',
+    { constructor: { name: 'String' } },
+    { constructor: { name: 'String' } },
+  ],
   ['an emoji', '👋', '👋'],
 ])('%s is stored whole by each kind of write, and by the recorder', async (_, value, expected) => {
   const { outbox, seed, storedValue } = await setUp()
@@ -185,4 +190,15 @@ it('a random value is refused, or read back as DynamoDB holds it', async () => {
   })
   await fc.assert(property, { numRuns: 200, unbiased: true })
   expect(outcomes.size).toBe(2)
+})
+
+it('an instance with only private fields is refused, even by a client that converts instances', async () => {
+  class Money {
+    readonly #cents = 5
+    get cents(): number {
+      return this.#cents
+    }
+  }
+  const { outbox } = recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
+  await expect(outbox.transact(put(new Money()))).rejects.toThrow(/`value`.*only private fields/)
 })

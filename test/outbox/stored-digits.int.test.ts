@@ -1,3 +1,4 @@
+import { inspect } from 'node:util'
 import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -41,6 +42,12 @@ describe('a put after `tx.get` keeps the digits of an untouched number', () => {
       { M: { rate: THIRD } },
     ],
     ['behind a new element', list(THIRD), (old: number[]) => [1, ...old], list(ONE, THIRD)],
+    [
+      'behind a new one that looks alike',
+      list(THIRD),
+      (old: number[]) => [1 / 3, ...old],
+      list(THIRD, THIRD),
+    ],
     ['behind a removed element', list(SEVENTH, THIRD), (old: number[]) => old.slice(1), list(THIRD)],
     [
       'in elements that have moved and changed',
@@ -81,4 +88,10 @@ it('a put is refused if it keeps only one of two numbers that JavaScript reads a
     details: { path: 'Item.value' },
     message: expect.stringContaining('wrapNumbers'),
   })
+})
+
+it('the error for a number that JavaScript cannot hold names its attribute, and does not quote it', async () => {
+  const error = await storedAfter({ N: '12345678901234567890.55' }, (old) => old).catch((thrown) => thrown)
+  expect(error.message).toMatch(/`value`.*wrapNumbers/)
+  expect(inspect(error)).not.toContain('1234567890')
 })

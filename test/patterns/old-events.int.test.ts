@@ -9,7 +9,7 @@ import { expect, it, vi } from 'vitest'
 import { orderBackfilled, orderList } from '../../examples/recipes/backfill/definitions.js'
 import { balances, pointsEarned } from '../../examples/recipes/rebuild-a-view/definitions.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
-import { eventBatch, failures } from '../consumer/set-up.js'
+import { eventBatch, failures, stubHoldVariables } from '../consumer/set-up.js'
 import { orderCancelled, orderPaid, orderPlaced } from '../docs/guide-shop-events.js'
 import { codeBlocks } from '../support/docs/pages.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -24,10 +24,7 @@ const at = (aggregateVersion: number) => ({ aggregateId: '1', aggregateVersion }
 async function viewAfter(page: string, given: object, events: OutboxEvent[]): Promise<unknown> {
   const { client, tableName: TableName } = await engine.table()
   vi.stubEnv(ENVIRONMENT.inboxTableName, TableName)
-  vi.stubEnv(ENVIRONMENT.consumerQueueUrl, 'unused')
-  vi.stubEnv(ENVIRONMENT.consumerDeadLetterQueueUrl, 'unused')
-  vi.stubEnv(ENVIRONMENT.holdDeadlineSeconds, '3600')
-  vi.stubEnv(ENVIRONMENT.holdRetrySeconds, '1')
+  stubHoldVariables(3600, 1)
   const block = codeBlocks(page).find(({ code }) => code.includes('export const handler ='))
   const source = `${block?.code.replace(/^import .*|^export /gm, '')}\nreturn handler`
   const scope = {
