@@ -1,4 +1,4 @@
-import { App, Stack } from 'aws-cdk-lib'
+import { App, type CfnResource, Stack } from 'aws-cdk-lib'
 import { AccountRootPrincipal, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { AwsSolutionsChecks, ServerlessChecks } from 'cdk-nag'
 import type { IConstruct } from 'constructs'
@@ -89,18 +89,19 @@ it('each acknowledgement matches a real finding, and gives a reason', () => {
   expect([...given].filter((acknowledgement) => !found.has(acknowledgement))).toEqual([])
 })
 
-it("a grant's exceptions also cover the part of a role's policy that the CDK splits off", () => {
+it("the parts of a role's split policy have its exceptions, and no others", () => {
   const app = new App()
   const stack = new Stack(app, 'Shop')
   const role = new Role(stack, 'Privacy', { assumedBy: new AccountRootPrincipal() })
   role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: ['a'.repeat(9_900)] }))
+  const policy = role.node.findChild('DefaultPolicy').node.defaultChild as CfnResource
+  const [id, reason] = ['AwsSolutions-IAM5', 'Reviewed by the security team.']
+  policy.addMetadata('cdk_nag', { rules_to_suppress: [{ id, reason, applies_to: ['Resource::*'] }] })
+  policy.node.addMetadata('aws:cdk:acknowledged-rules', { [`${id}[Resource::*]`]: reason })
   new TransactionalOutbox(stack, 'Outbox', { monitoring: false }).grantErase(role)
   app.synth()
-  // The user has to acknowledge these two. The grant acknowledges its patterns for former resources.
-  expect(findingsIn(role)[3]).toEqual([
-    expect.stringMatching(/OverflowPolicy1.*:stack\/Shop\/\*]$/),
-    expect.stringMatching(/OverflowPolicy1.*\[Resource::\*]$/),
-  ])
+  const left = [expect.stringMatching(/OverflowPolicy1.*:stack\/Shop\/\*]$/)]
+  expect(findingsIn(role)).toEqual({ 2: left, 3: left })
 })
 
 function isOurs(construct: IConstruct): boolean {

@@ -3,9 +3,9 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { App, RemovalPolicy, Stack, Tokenization } from 'aws-cdk-lib'
+import { App, Aspects, RemovalPolicy, Stack, Tokenization } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
-import { AccountRootPrincipal, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
@@ -15,6 +15,7 @@ import {
   defaultPolicyOf,
   emptyingRole,
   logGroupOf,
+  onOverflowPolicy,
   propertyOverrides,
   renderResource,
   replaceAttribute,
@@ -86,6 +87,24 @@ it("finds a role's default policy", () => {
   role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
   expect(defaultPolicyOf(role)).toBeInstanceOf(Policy)
 })
+
+it.each([true, false])(
+  "visits a role's overflow before the app's aspects (stabilisation: %s)",
+  (aspectStabilization) => {
+    const { app, stack } = setUp()
+    const role = new Role(stack, 'Role', { assumedBy: new AccountRootPrincipal() })
+    for (const letter of 'abc')
+      role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: [letter.repeat(4000)] }))
+    const visitors: string[] = []
+    Aspects.of(app).add(
+      { visit: (node) => node instanceof ManagedPolicy && visitors.push('app') },
+      { priority: 0 },
+    )
+    onOverflowPolicy(role, 'Hook', () => visitors.push('ours'))
+    app.synth({ aspectStabilization })
+    expect(visitors).toEqual(['ours', 'app'])
+  },
+)
 
 it('finds the role that empties a bucket', () => {
   const { stack } = setUp()
