@@ -1,6 +1,7 @@
 import { inspect } from 'node:util'
 import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { Outbox } from '../../lib/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { setUpReads } from './set-up-reads.js'
 
@@ -91,7 +92,14 @@ it('a put is refused if it keeps only one of two numbers that JavaScript reads a
 })
 
 it('the error for a number that JavaScript cannot hold names its attribute, and does not quote it', async () => {
-  const error = await storedAfter({ N: '12345678901234567890.55' }, (old) => old).catch((thrown) => thrown)
+  const { client, tableName } = await engine.table()
+  const Item = { pk: { S: 'a' }, sk: { S: '-' }, value: { N: '12345678901234567890.55' } }
+  await client.send(new PutItemCommand({ TableName: tableName, Item }))
+  // The engine's own client rounds any number.
+  vi.spyOn(client.config, 'translateConfig', 'get').mockReturnValue({})
+  const error = await new Outbox({ tableName, source: 'shop', client })
+    .transact((tx) => tx.get({ Key: { pk: 'a', sk: '-' } }))
+    .catch((thrown) => thrown)
   expect(error.message).toMatch(/`value`.*wrapNumbers/)
   expect(inspect(error)).not.toContain('1234567890')
 })

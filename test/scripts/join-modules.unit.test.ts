@@ -23,7 +23,7 @@ async function bundleBytes(contents: string) {
   return outputFiles[0]?.contents.length ?? Number.NaN
 }
 
-it.each(['defineEvent', 'hmacContextSigner, isOutboxError, on', 'Outbox', 'createConsumer'])(
+it.each(['defineEvent', 'hmacContextSigner, isOutboxError, defineConsumer', 'Outbox', 'createConsumer'])(
   'a bundle of %s is about as small as one from the sources',
   async (names) => {
     const joined = await bundleBytes(`export { ${names} } from './${folder}/index.js'`)
@@ -47,7 +47,8 @@ it.each([
   ['with the SDK', []],
   ["for Lambda's SDK", ['@aws-sdk/*']],
 ])('a consumer without an inbox, bundled %s, has neither DynamoDB nor idempotency', async (_, external) => {
-  const names = 'createConsumerWithoutInbox, defineEvent, deliveryOf, on, PermanentError, RetryLaterError'
+  const names =
+    'createConsumerWithoutInbox, defineEvent, deliveryOf, defineConsumer, PermanentError, RetryLaterError'
   const { metafile } = await build({
     stdin: { contents: `export { ${names} } from './${folder}/index.js'`, resolveDir: process.cwd() },
     bundle: true,
