@@ -68,6 +68,8 @@ const run = (stack: string, words: string) =>
 
 const SENTENCE =
   'The consumer Crm was deployed without `defineConsumer`, so move it to a definition while you still have serverless-outbox 0.16.0, as CHANGELOG.md describes'
+const OF_OTHER_APP =
+  'It belongs to another app, which has deployed it without `defineConsumer`. Until that app moves it to a definition, only the command of serverless-outbox 0.16.0 can read it'
 const STOPPED = { code: 1, out: '', error: `${SENTENCE}\n` }
 
 describe("a consumer in the outbox's app", () => {
@@ -109,12 +111,12 @@ describe("a consumer in the outbox's app", () => {
 })
 
 describe("another app's consumer on the same bus", () => {
-  const why = expect.stringContaining(SENTENCE)
+  const why = expect.stringContaining(OF_OTHER_APP)
 
   it('is unknown to `status`, which shows the other consumers', async () => {
     const { code, out } = await run('Shop', 'status --json')
     expect(JSON.parse(out).consumers).toMatchObject([
-      { name: 'Crm', dead: null, error: SENTENCE },
+      { name: 'Crm', dead: null, error: OF_OTHER_APP },
       { name: 'Mail', dead: 0, error: null },
     ])
     expect(code).toBe(0)
@@ -136,7 +138,7 @@ describe("another app's consumer on the same bus", () => {
     const { out } = await run('Shop', 'verify --json')
     expect(JSON.parse(out).consumers).toMatchObject([
       { name: 'Mail', error: null },
-      { name: 'Crm', error: SENTENCE },
+      { name: 'Crm', error: OF_OTHER_APP },
     ])
     expect((await run('Shop', 'verify --consumer Mail')).code).toBe(0)
   })
@@ -148,7 +150,7 @@ describe("another app's consumer on the same bus", () => {
     const outbox = await findOutbox(clients, { stack: 'Shop' })
     const context = { clients, outbox, options: {}, clock: systemClock }
     expect(await findCheckedConsumers(context, createDeployment(clients, outbox), 0)).toMatchObject({
-      unchecked: [{ name: 'Crm', error: SENTENCE }],
+      unchecked: [{ name: 'Crm', error: OF_OTHER_APP }],
       uncheckedInApp: [],
     })
   })

@@ -53,7 +53,7 @@ describe('a definition under a construct that was deployed differently', () => {
   it('refuses to start under a construct that names no definition', () => {
     deployWith(shipping, inbox)
     vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', undefined)
-    expect(thrownBy(() => createConsumer(shipping, handlers)).details.path).toBe('definition.name')
+    expect(() => createConsumer(shipping, handlers)).toThrow(/has no definition.*0\.16\.0/)
   })
 
   it('warns at its start if it has no retries', async () => {

@@ -224,6 +224,12 @@ describe('the handlers of a definition', () => {
     ['options that are no object', [cache, handlers, '5'], 'options', 'got `5` (string)'],
     ['an unknown `onUnknown`', [cache, handlers, { onUnknown: 'drop' }], 'onUnknown', "'fail' or 'ignore'"],
     ['an unknown `onReplay`', [cache, handlers, { onReplay: 'drop' }], 'onReplay', "'handle' or 'ignore'"],
+    [
+      'an option among the handlers',
+      [cache, { ...handlers, onReplay: 'ignore' }],
+      'handlers.onReplay',
+      'third argument',
+    ],
     ['an `onError` that is no function', [cache, handlers, { onError: 'log' }], 'onError', 'be a function'],
     ['a signer without functions', [cache, handlers, { contextSigner: {} }], 'contextSigner', '`verify`'],
     ['`concurrency: 0`', [cache, handlers, { concurrency: 0 }], 'concurrency', 'from 1 to 100'],

@@ -97,7 +97,7 @@ export function createDeployment(
       account.consumer(address).catch(async (error: unknown) => {
         if (!(error instanceof NoDefinition) || (await isInApp(account, outbox, error.functionName)))
           throw error
-        throw new NoDefinitionInOtherApp(error.message)
+        throw new NoDefinitionInOtherApp()
       }),
     table: once(async () => {
       const { Table } = await clients.dynamodb.send(new DescribeTableCommand({ TableName: outbox.tableName }))
