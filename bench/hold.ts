@@ -24,7 +24,7 @@ const RUNS = 3
 const POLL_INTERVAL = 200
 const TIME_LIMIT = 600_000
 
-/** How fast a consumer with `hold` handles one aggregate's backlog, shuffled and in order. */
+/** How fast an ordered consumer handles one aggregate's backlog, shuffled and in order. */
 export async function hold({ log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const versions = Array.from({ length: isTiny ? 5 : EVENTS }, (_, index) => index + 1)
   const random = seededRandom(SEED)

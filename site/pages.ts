@@ -55,7 +55,7 @@ function sourcePage(path: string): string {
   return `---\nsearch: false\n---\n\n# ${path}\n\n~~~~${language}\n${text.trimEnd()}\n~~~~\n`
 }
 
-/** All pages, except the old upgrade steps, and those that only keep an earlier release's links alive. */
+/** All pages, except those that only keep an earlier release's links alive. */
 export function listedPages(): string[] {
   return findFiles().filter((path) => isMarkdown(path) && !titleOf(path).endsWith(' has moved'))
 }

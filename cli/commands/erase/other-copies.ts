@@ -51,7 +51,7 @@ export function listOtherCopies(
     events("table's stream", within(DAY_SECONDS)),
     events("table's point-in-time recovery", within(35 * DAY_SECONDS)),
     events('backups, exports and S3 replicas', 'when you delete them'),
-    events('buckets of a former archive, consumer or retry', 'when you delete them'),
+    events('buckets of a former archive or consumer', 'when you delete them'),
     ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
     events("redrive queue, bus's dead-letter queue", within(14 * DAY_SECONDS)),
     ...found,
