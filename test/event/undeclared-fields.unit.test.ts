@@ -26,6 +26,8 @@ it.each<[string, StandardSchemaV1, unknown]>([
     { user: stored },
   ],
   ['data[1].passwordHash', person.array().pipe((all) => all.slice(1)), [ada, stored]],
+  ['data.passwordHash', type('string.json.parse').to(person), JSON.stringify(stored)],
+  ['data', person.or({ firm: 'string', passwordHash: 'string' }), stored],
   ['data.*', person, { ...ada, 'secret@example.org': 1 }],
 ])('an ArkType schema that keeps the undeclared `%s` is refused (%#)', (path, schema, data) => {
   expect(thrownBy(() => published(schema, data))).toMatchObject({
@@ -60,4 +62,15 @@ it.each<[string, StandardSchemaV1, unknown]>([
   ['it is undefined', person, { ...ada, passwordHash: undefined }],
 ])('an undeclared field is no error if %s', (_, schema, data) => {
   expect(published(schema, data)).toEqual(ada)
+})
+
+it('a deleted field is no error although another has its name and its value, or a default is random', () => {
+  const schema = type({ tenant: 'string', user: person, id: ['string', '=', () => crypto.randomUUID()] })
+  expect(
+    published(schema.onDeepUndeclaredKey('delete'), { tenant: 't', user: { ...ada, tenant: 't' } }),
+  ).toEqual({
+    tenant: 't',
+    user: ada,
+    id: expect.any(String),
+  })
 })
