@@ -35,15 +35,12 @@ export function withStoredDigits(
   collect(stored, before, '', digits)
   const uses = new Map<string, number>()
   const restored = restore(given, '')
-  for (const [place, count] of uses) {
-    const texts = digits.get(place) ?? []
-    if (count !== texts.length && new Set(texts).size > 1)
-      throw invalidOption(
-        `Item.${shownKey(attribute)}`,
-        'keep all or none of the stored numbers that differ only in digits which JavaScript cannot hold. Pass a ' +
-          '`client` with `unmarshallOptions: { wrapNumbers: true }`, which reads them exactly',
-      )
-  }
+  if ([...uses].some(([place, count]) => isAmbiguous(digits.get(place) ?? [], count)))
+    throw invalidOption(
+      `Item.${shownKey(attribute)}`,
+      'have no numbers that differ only in digits which JavaScript cannot hold, if you add or remove one of them. Pass a ' +
+        '`client` with `unmarshallOptions: { wrapNumbers: true }`, which reads them exactly',
+    )
   return restored
 
   function restore(value: unknown, path: string): unknown {
@@ -51,7 +48,7 @@ export function withStoredDigits(
       const place = `${path}=${value}`
       const count = uses.get(place) ?? 0
       uses.set(place, count + 1)
-      // It is not known which of several equal numbers is the new one, so they all get the digits.
+      // A further number with the same value is a copy, unless `isAmbiguous` says otherwise.
       const text = digits.get(place)?.[count] ?? digits.get(place)?.[0]
       return text === undefined ? value : NumberValueImpl.from(text)
     }
@@ -68,6 +65,15 @@ export function withStoredDigits(
     const members = types.isMap(value) ? [...value] : Object.entries(value)
     return new Map(members.map(([name, member]) => [name, restore(member, pathTo(path, String(name)))]))
   }
+}
+
+/** Whether it is unknown which stored texts belong to this many numbers with their value. */
+function isAmbiguous(texts: readonly string[], count: number): boolean {
+  const [text] = texts
+  if (text === undefined || count === texts.length) return false
+  // Code can contain a literal 100, which is also how JavaScript reads a stored 99.99999999999999999999.
+  const mayBeLiteral = isLong(text) && !isLong(String(Number(text)))
+  return new Set(texts).size > 1 || (count > texts.length && mayBeLiteral)
 }
 
 function collect({ N, NS, L, M }: AttributeValue, seen: unknown, path: string, digits: Digits): void {
@@ -88,5 +94,12 @@ function pathTo(path: string, name: string): string {
 }
 
 function hasLongNumber({ N = '', NS = [N], L, M }: AttributeValue): boolean {
-  return NS.some((text) => text.length > EXACT_DIGITS) || (L ?? Object.values(M ?? {})).some(hasLongNumber)
+  return NS.some(isLong) || (L ?? Object.values(M ?? {})).some(hasLongNumber)
+}
+
+function isLong(number: string): boolean {
+  return (
+    number.length > EXACT_DIGITS &&
+    number.replace(/e.*|\D/gi, '').replace(/^0+|0+$/g, '').length > EXACT_DIGITS
+  )
 }

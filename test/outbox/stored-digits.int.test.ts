@@ -103,3 +103,8 @@ it('the error for a number that JavaScript cannot hold names its attribute, and 
   expect(error.message).toMatch(/`value`.*wrapNumbers/)
   expect(inspect(error)).not.toContain('1234567890')
 })
+
+it('a put is refused if it adds a round number that a stored one is read as', async () => {
+  const almost = list({ N: `99.${'9'.repeat(26)}` })
+  await expect(storedAfter(almost, (old: number[]) => [...old, 100])).rejects.toThrow('wrapNumbers')
+})

@@ -230,6 +230,12 @@ describe('the handlers of a definition', () => {
       'handlers.onReplay',
       'third argument',
     ],
+    [
+      'a signer among the handlers',
+      [cache, { ...handlers, contextSigner: {} }],
+      'handlers.contextSigner',
+      'third argument',
+    ],
     ['an `onError` that is no function', [cache, handlers, { onError: 'log' }], 'onError', 'be a function'],
     ['a signer without functions', [cache, handlers, { contextSigner: {} }], 'contextSigner', '`verify`'],
     ['`concurrency: 0`', [cache, handlers, { concurrency: 0 }], 'concurrency', 'from 1 to 100'],
