@@ -21,6 +21,7 @@ const held = setInterval(() => fs.readFileSync('.hold', 'utf8') === 'go' && clea
 const APP = `import { App, CfnOutput, CfnResource, Duration, Stack } from 'aws-cdk-lib'
 import { FunctionUrlAuthType, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
+import { defineConsumer } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { consumers, noteWritten } from './shared.js'
 const app = new App()
@@ -32,7 +33,7 @@ const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'notes' })
 outbox.grantReadWrite(writer)
 for (const name of consumers) {
   const handler = new NodejsFunction(stack, name + 'Function', { entry: 'reader.ts', ...common })
-  outbox.addConsumer(name, { events: [noteWritten], handler })
+  outbox.addConsumer(defineConsumer(name, { events: [noteWritten], effects: 'repeatable' }), { handler })
 }
 if (consumers.length === 1) new CfnResource(new Stack(app, 'Old'), 'Queue', { type: 'AWS::SQS::Queue' })
 else { ${HOLD} }`
