@@ -12,6 +12,9 @@ const FOR_TABLE_KEY =
   "DynamoDB's guide asks for `kms:GenerateDataKey*`, but the local cloud requires only `kms:GenerateDataKey`."
 const EVERY_WRITE = 'grantWrite allows every kind of write, and test/security/writers.int.test.ts tries each.'
 
+/** The roles of the functions that use the outbox's table. */
+const TABLE_ROLES = ['RelayRole', 'SweeperRole', 'RedriveRole']
+
 /** Grants that no test uses, each with its reason. An entry that is not needed is an error. */
 export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   ...forEachFunction(
@@ -24,8 +27,9 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
       'ec2:UnassignPrivateIpAddresses on *',
     ],
     NO_NETWORK,
+    [...TABLE_ROLES, 'Consumer/KeeperRole'],
   ),
-  ...forEachFunction(['kms:GenerateDataKeyWithoutPlaintext on Key'], FOR_TABLE_KEY),
+  ...forEachFunction(['kms:GenerateDataKeyWithoutPlaintext on Key'], FOR_TABLE_KEY, TABLE_ROLES),
   'OrdersApi/ServiceRole: dynamodb:ConditionCheckItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:DeleteItem on Outbox/Table': EVERY_WRITE,
   'OrdersApi/ServiceRole: dynamodb:GetItem on Outbox/Table/index/*': BY_CDK,
@@ -48,9 +52,12 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'Outbox/Consumer/KeeperRole: logs:PutLogEvents on Outbox/Consumer/KeeperLogs': IN_MEMORY,
 }
 
-/** Justifies the same grants for the relay, the sweeper and the redrive function. */
-function forEachFunction(grants: readonly string[], reason: string): Readonly<Record<string, string>> {
-  const roles = ['RelayRole', 'SweeperRole', 'RedriveRole']
+/** Justifies the same grants for each of these roles. */
+function forEachFunction(
+  grants: readonly string[],
+  reason: string,
+  roles: readonly string[],
+): Readonly<Record<string, string>> {
   return Object.fromEntries(
     roles.flatMap((role) => grants.map((grant) => [`Outbox/${role}: ${grant}`, reason])),
   )

@@ -50,15 +50,6 @@ export function unsettableProperties({ resources }: DeployedTemplate): string[] 
   })
 }
 
-/** The properties whose change can replace a resource of this type. */
-export function replacingProperties(type: string): string[] {
-  const [resource] = database.lookup('resource', 'cloudFormationType', 'equals', type)
-  return Object.entries(resource?.properties ?? {})
-    .filter(([, { causesReplacement = 'no' }]) => causesReplacement !== 'no')
-    .map(([name]) => name)
-    .sort()
-}
-
 function checkProperties(path: string, properties: ResourceProperties, values: JsonRecord): string[] {
   return Object.entries(values).flatMap(([name, value]) => {
     const property = properties[name]
