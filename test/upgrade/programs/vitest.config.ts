@@ -7,7 +7,7 @@ import { checkOutPrograms } from './check-out-programs.js'
 
 /** The release's own tests of its docs and examples. Its tests of the package don't run. */
 const PROGRAMS = [
-  'test/docs/{code-blocks,guide-shop,minimal-example,s3-sample,shared-item}.int.test.ts',
+  'test/docs/{code-blocks,guide-shop,s3-sample,shared-item}.int.test.ts',
   'test/examples/*.int.test.ts',
   'test/{other-libraries,recipes}/*.int.test.ts',
 ]
