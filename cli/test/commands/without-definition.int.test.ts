@@ -164,7 +164,10 @@ describe("another app's consumer on the same bus", () => {
   })
 
   it('stops a command that names it', async () => {
-    expect(await run('Shop', 'list --status dead --consumer Crm')).toEqual(STOPPED)
+    expect(await run('Shop', 'list --status dead --consumer Crm')).toEqual({
+      ...STOPPED,
+      error: `${OF_OTHER_APP}\n`,
+    })
   })
 })
 

@@ -207,7 +207,7 @@ it('follows docs/personal-data.md with only `grantErase`, and leaves the text in
       'archive 1',
       expect.stringMatching(/^EventBridge archive \S+ events within 3 days$/),
       'queue of Mail events when handled; a failed event becomes a dead letter, so erase again in 14 days',
-      'buckets of a former archive, consumer or retry events when you delete them',
+      'buckets of a former archive or consumer events when you delete them',
       'inbox of Mail IDs within 35 days, plus a few days for TTL',
       'Erased the events of Customer/42.',
     ]),
