@@ -59,7 +59,7 @@ export function warningsPage(): string {
   )
   return [
     '# Warnings',
-    'This page lists the code of each Node warning of the type `OutboxWarning`. To hide one, run Node with `--disable-warning=CODE`. For a function, put that flag in its `NODE_OPTIONS`.',
+    'This page lists the code of each Node warning of the type `OutboxWarning`. A code that begins with `OUTBOX_` means a mistake, and [fails a test](../testing.md#the-whole-app). Correct code can get a `HINT_` too, so that fails nothing. To hide one, run Node with `--disable-warning=CODE`. For a function, put that flag in its `NODE_OPTIONS`.',
     ['| code | what happened |', '| --- | --- |', ...rows.toSorted()].join('\n'),
   ].join('\n\n')
 }

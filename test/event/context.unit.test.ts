@@ -39,11 +39,10 @@ async function publishedThroughWorker(prepare: (job: Job) => Job, { firstThrows 
 }
 
 it.each([false, true])(
-  'an event from a shared worker inherits nothing from a finished handler, and warns (the handler threw: %s)',
+  'an event from a shared worker inherits nothing from a finished handler (the handler threw: %s)',
   async (firstThrows) => {
     const { inherited, ofCauses } = await publishedThroughWorker((job) => job, { firstThrows })
     expect(inherited).toEqual([ofCauses[0], [undefined, undefined]])
-    expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_HANDLER_ENDED: .*`AsyncResource\.bind`/)])
   },
 )
 

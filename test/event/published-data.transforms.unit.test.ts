@@ -341,17 +341,8 @@ describe('a schema that rejects its own result', () => {
   const limited = define(z.record(z.string(), z.number().max(10_000).transform(toCents)))
   const create = (amount: number) => limited.create({ aggregateId: '1', data: { secret: amount } })
 
-  it('makes `create` warn once, without any data', () => {
-    create(99)
-    expect(nodeWarnings()).toEqual([])
-    expect([create(101), create(2_500)].map(({ data }) => data)).toEqual([
-      { secret: 10_100 },
-      { secret: 250_000 },
-    ])
-    expect(nodeWarnings()).toEqual([
-      expect.stringMatching(/^OUTBOX_ONE_WAY_SCHEMA: .*`Paid`.*a schema for the published data/),
-    ])
-    expect(nodeWarnings().join()).not.toMatch(/secret|101/)
+  it('lets `create` convert the data, because a consumer may have a schema of its own', () => {
+    expect(create(101).data).toEqual({ secret: 10_100 })
   })
 
   it("has its fix in the consumer's log, without any data", async () => {

@@ -74,7 +74,7 @@ describe('`requestContext`', () => {
       { contextKeys: ['tenant', 'actor'], requestContext: () => ({ context: { tenant, actor: 'system' } }) },
     )
     await deliver(note({ context: { tenant: 'secret-a' } }), note({ context: { tenant: 'secret-a' } }))
-    const warning = expect.stringMatching(/^OUTBOX_CONTEXT_CONFLICT: (?!.*secret).*`context.tenant`/)
+    const warning = expect.stringMatching(/^HINT_CONTEXT_CONFLICT: (?!.*secret).*`context.tenant`/)
     expect(warnings()).toEqual(Array(count).fill(warning))
   })
 

@@ -53,5 +53,4 @@ it.each([
   ['as a whole', inCents(z.number()).refine(({ total }) => total <= 1000)],
 ])('an optional key is left out, although the schema rejects its own result %s', (_, schema) => {
   expect(published(schema, { note: undefined, total: 5 })).toBe('{"total":500}')
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_ONE_WAY_SCHEMA/)])
 })

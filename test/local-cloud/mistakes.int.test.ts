@@ -113,8 +113,8 @@ const SILENCED: Case[] = [
   ['ignores a 503, with that warning disabled', `await post('503')`],
   ['makes another mistake', `await outbox.transact(() => post('send'))`, IN_TRANSACTION],
   [
-    'returns a result that a key could not store, with that warning disabled',
-    'await outbox.transact(() => new Date(), { idempotency: undefined })',
+    'uses one key for two transactions, with that hint disabled',
+    'await twoWithOneKey(() => undefined, host)',
   ],
 ]
 
@@ -154,10 +154,15 @@ async function handle(...[event, tx]) {
   }
   console.log('returned from ' + host)
 }
-const publish = (hosts) => outbox.transact(
+const twoWithOneKey = async (work, name) => {
+  const idempotency = { key: 'user:' + name, input: null }
+  await outbox.transact(work, { idempotency })
+  await outbox.transact(() => undefined, { idempotency })
+}
+const publish = (hosts) => twoWithOneKey(
   (tx) => tx.publish(...hosts.map((aggregateId) => anythingGoes.create({ aggregateId, data: null }))),
-  { idempotency: { key: 'user:1', input: null } },
-).then(() => outbox.transact(() => new Date(), { idempotency: undefined }))
+  'writer',
+)
 const run = CONSUMER
   ? createConsumer(defineConsumer(CONSUMER, { events: [anythingGoes], effects: EFFECTS }), { AnythingGoes: handle })
   : publish
@@ -177,7 +182,7 @@ function synthesise(): string {
     if (name === 'Silenced')
       handler.addEnvironment(
         'NODE_OPTIONS',
-        `--disable-warning=${FAILED} --disable-warning=OUTBOX_UNSTORABLE_RESULT`,
+        `--disable-warning=${FAILED} --disable-warning=HINT_KEY_FOR_TWO_TRANSACTIONS`,
       )
     outbox.grantReadWrite(handler)
     outbox.addConsumer(defineConsumer(name, { events: [anythingGoes], effects }), {
@@ -257,7 +262,7 @@ it('a warning that a function logs at each cold start is repeated once, unless t
   expect(cloud.logLines('Shop/Writer').filter((line) => line.includes('OutboxWarning'))).toHaveLength(2)
   expect(warnings.filter(({ message }) => !/\.test |ReturningFunction/.test(message))).toEqual([
     {
-      code: 'OUTBOX_UNSTORABLE_RESULT',
+      code: 'HINT_KEY_FOR_TWO_TRANSACTIONS',
       message: expect.stringMatching(/^Function \S*Writer\S* logged: .*`idempotency`/),
     },
   ])

@@ -213,7 +213,7 @@ it.each([
   [{}, { TableName: 'orders' }, 0],
 ])('a read with %j and a put of its key with %j give %i warnings', async (read, put, count) => {
   await setUp({}).outbox.transact(async (tx) => tx.put({ ...put, Item: await tx.get({ ...read, Key }) }))
-  expect(warnings()).toEqual(Array(count).fill(expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE.*`stock`/)))
+  expect(warnings()).toEqual(Array(count).fill(expect.stringMatching(/^HINT_READ_OF_OTHER_TABLE.*`stock`/)))
 })
 
 it('an update that lacks the `TableName` of its read gives a warning', async () => {
@@ -221,7 +221,7 @@ it('an update that lacks the `TableName` of its read gives a warning', async () 
     await tx.get({ TableName: 'stock', Key })
     tx.update({ Key, UpdateExpression: 'REMOVE n' })
   })
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_READ_OF_OTHER_TABLE/)])
+  expect(warnings()).toEqual([expect.stringMatching(/^HINT_READ_OF_OTHER_TABLE/)])
 })
 
 describe("after a read's error was caught", () => {

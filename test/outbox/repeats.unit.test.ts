@@ -88,14 +88,14 @@ describe('one `idempotency` object', () => {
     const idempotency = request()
     for (const id of ['a', 'b', 'c']) await outbox.transact(paying(id), { idempotency })
     expect(writes).toHaveLength(1)
-    expectOneWarning('OUTBOX_KEY_FOR_TWO_TRANSACTIONS')
+    expectOneWarning('HINT_KEY_FOR_TWO_TRANSACTIONS')
   })
 
   it('for two transactions at the same time gets a warning', async () => {
     const { outbox } = recordOutbox()
     const idempotency = request()
     await Promise.all(['a', 'b'].map((id) => outbox.transact(paying(id), { idempotency })))
-    expectOneWarning('OUTBOX_KEY_FOR_TWO_TRANSACTIONS')
+    expectOneWarning('HINT_KEY_FOR_TWO_TRANSACTIONS')
   })
 
   it('can repeat the same work', async () => {

@@ -50,7 +50,7 @@ describe('a later run that leaves out an event from before the call', () => {
 })
 
 describe('a later run that has lost its own events gets a warning', () => {
-  const warned = [expect.stringMatching(/^OUTBOX_ATTEMPT_WITHOUT_EVENTS: (?!.*secret).*--disable-warning/)]
+  const warned = [expect.stringMatching(/^HINT_ATTEMPT_WITHOUT_EVENTS: (?!.*secret).*--disable-warning/)]
 
   it('if they were made from facts that are gone, and it has read a newer version', async () => {
     const facts = ['secret']

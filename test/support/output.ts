@@ -21,7 +21,7 @@ export function capturedOutput(): () => string {
 
 /** The warnings that the current test has emitted, as `CODE: message`. Each test starts as if none had been given. */
 export function emittedWarnings(): () => string[] {
-  let emitWarning: MockInstance<(message: string, options?: { code?: string }) => void>
+  let emitWarning: MockInstance<(message: string, options?: { type?: string; code?: string }) => void>
   beforeEach(() => {
     givenWarnings().clear()
     emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
@@ -29,7 +29,7 @@ export function emittedWarnings(): () => string[] {
   afterEach(() => emitWarning.mockRestore())
   return () =>
     emitWarning.mock.calls
-      .filter(([, options]) => options?.code?.startsWith('OUTBOX_'))
+      .filter(([, options]) => options?.type === 'OutboxWarning')
       .map(([message, options]) => `${options?.code}: ${message}`)
 }
 

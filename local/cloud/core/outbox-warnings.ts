@@ -3,7 +3,7 @@
 import { type Channel, channel } from 'node:diagnostics_channel'
 
 /** Read from the log, so that a warning which the function has disabled stays hidden. */
-const LOGGED_WARNING = /^\(node:\d+\) \[(OUTBOX_\w+)\] OutboxWarning: (.+?)\.?$/
+const LOGGED_WARNING = /^\(node:\d+\) \[((?:OUTBOX|HINT)_\w+)\] OutboxWarning: (.+?)\.?$/
 
 /** The library publishes its own warnings on this channel too, in lib/util/warn-once.ts. */
 export const warningChannel: Channel = channel('serverless-outbox.warning')

@@ -1,17 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import {
-  type ConsumerHandlers,
-  defineConsumer,
-  type Outbox,
-  type Transaction,
-  withTurns,
-} from '../../../lib/index.js'
+import { type ConsumerHandlers, defineConsumer, type Outbox, type Transaction } from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { orderPaid, thingHappened } from '../../support/events.js'
-import { emittedWarnings } from '../../support/output.js'
 import { add, defineTotals, payments } from './set-up.js'
 
-const warnings = emittedWarnings()
 const totals = defineTotals(8)
 const single = defineConsumer('Single', { events: [orderPaid], effects: 'transaction' })
 
@@ -25,38 +17,6 @@ it('`recordConsumer` takes a function that returns a batch handler', async () =>
   )
   await deliver(...payments('ab'))
   expect(writes).toHaveLength(1)
-})
-
-describe('`withTurns`', () => {
-  const asking = withTurns((_event: object, turn) => turn())
-  const turnWarnings = (): string[] =>
-    warnings().filter((text) => text.startsWith('OUTBOX_TURNS_IN_TRANSACTION'))
-
-  it.each<[string, () => unknown, string]>([
-    ['a handler', () => recordConsumer(single, { OrderPaid: asking }), 'handler `OrderPaid`'],
-    [
-      'a handler with an outbox',
-      () => recordConsumer(single, () => ({ OrderPaid: asking })),
-      'handler `OrderPaid`',
-    ],
-    ['a batch handler', () => recordConsumer(totals, () => asking), 'batch handler'],
-  ])('gets a warning at the start in a transaction: %s', (_, record, handler) => {
-    record()
-    expect(turnWarnings()).toEqual([expect.stringContaining(handler)])
-    expect(turnWarnings()[0]).toMatch(/no `tx`.*Remove `withTurns`.*`effects: 'outside'`/)
-  })
-
-  it('still runs a handler that never uses `tx`', async () => {
-    await expect(
-      recordConsumer(single, { OrderPaid: asking }).deliver(...payments('a')),
-    ).resolves.toBeUndefined()
-  })
-
-  it('gets no warning with other effects', () => {
-    const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
-    recordConsumer(mail, { OrderPaid: asking })
-    expect(warnings()).toEqual([])
-  })
 })
 
 describe("an error counts only the handler's actions:", () => {
