@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest'
 import { defineConsumer, type Transaction } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
-import { emittedWarnings } from '../support/output.js'
 
 type Write = (tx: Transaction) => void
 
@@ -35,8 +34,6 @@ describe.each([
   ['recordOutbox', asWriter],
   ['recordConsumer', asConsumer],
 ])('the placeholders of a write in %s', (_name, record) => {
-  const warnings = emittedWarnings()
-
   it.each<[string, Write, string]>([
     ['a value whose condition is missing', (tx) => tx.update(reservation), '`:v`.*`ConditionExpression`'],
     ['an unused name', (tx) => tx.put({ Item: Key, ExpressionAttributeNames: { '#v': 'v' } }), '`#v`'],
@@ -46,15 +43,15 @@ describe.each([
       (tx) => tx.delete({ Key, ConditionExpression: 'attribute_exists(#v)' }),
       '`#v`.*AttributeNames',
     ],
-  ])('warns of %s, and still records the write', async (_mistake, write, named) => {
-    expect(await record(write)).toHaveLength(1)
-    expect(warnings()).toEqual([
-      expect.stringMatching(new RegExp(`^OUTBOX_UNMATCHED_PLACEHOLDER: .*${named}`)),
-    ])
+  ])('refuses %s', async (_mistake, write, named) => {
+    await expect(record(write)).rejects.toMatchObject({
+      code: 'INVALID_CONFIGURATION',
+      message: expect.stringMatching(new RegExp(`^DynamoDB would reject .*${named}`)),
+    })
   })
 
-  it('does not warn if they match the expressions', async () => {
-    await record((tx) => tx.update({ ...reservation, ConditionExpression: 'version IN (:v,:v_1)' }))
-    expect(warnings()).toEqual([])
+  it('records a write whose placeholders match its expressions', async () => {
+    const write: Write = (tx) => tx.update({ ...reservation, ConditionExpression: 'version IN (:v,:v_1)' })
+    expect(await record(write)).toHaveLength(1)
   })
 })
