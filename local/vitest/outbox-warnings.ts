@@ -95,5 +95,5 @@ function assertNoWarnings(subject: string, warnings: readonly string[]): void {
   if (warnings.length === 0) return
   const count = warnings.length === 1 ? 'a warning' : `${warnings.length} warnings`
   const lines = warnings.map((warning) => `\n- ${warning}`).join('')
-  throw new Error(`${subject} got ${count}, and \`failOnOutboxWarnings\` is set:${lines}`)
+  throw new Error(`${subject} got ${count} (see \`failOnOutboxWarnings\`):${lines}`)
 }

@@ -35,9 +35,17 @@ const warn = (name) => warnOnce('OUTBOX_' + name, 'Text of ' + name)
 
 const FILES: Readonly<Record<string, string>> = {
   tests: `
-    const test = localCloudTest({ assembly, failOnOutboxWarnings: true })
+    const test = localCloudTest({ assembly })
     test('function', async ({ cloud }) => { await cloud.invoke('Worker', { code: 'OUTBOX_FUNCTION' }) })
     test('clean', ({ cloud }) => { process.emitWarning('Not ours', { code: 'OTHER' }); process.emitWarning('No code') })
+    test('hints', async ({ cloud, cloudOptions, onTestFinished }) => {
+      const spy = vi.spyOn(process, 'emitWarning')
+      onTestFinished(() => spy.mockRestore())
+      warnOnce('HINT_OWN', 'A guess')
+      await cloud.invoke('Worker', { code: 'HINT_FUNCTION' })
+      expect(spy.mock.calls.map(([, { code }]) => code)).toEqual(['HINT_OWN', 'HINT_FUNCTION'])
+      expect(cloudOptions).toEqual({ assembly })
+    })
     test('two', () => { warn('ONE'); warn('TWO') })
     test('own failure', () => { warn('BESIDE'); throw new Error('Its own failure') })
     describe('hooks', () => {
@@ -67,7 +75,7 @@ const FILES: Readonly<Record<string, string>> = {
     test('skipped', ({ skip }) => { warn('SKIPPED'); skip() })
     afterAll(() => warn('AFTER_ALL'))`,
   mocked: `
-    const test = localCloudTest({ assembly, failOnOutboxWarnings: true })
+    const test = localCloudTest({ assembly })
     beforeEach(() => { vi.spyOn(process, 'emitWarning').mockImplementation(() => {}) })
     afterEach(() => { vi.restoreAllMocks() })
     test('own process', () => { warn('SILENCED'); expect(process.emitWarning).toHaveBeenCalledOnce() })
@@ -77,11 +85,6 @@ const FILES: Readonly<Record<string, string>> = {
   'shared-1': `import { test } from './shared.js'\ntest('shared', () => warn('SHARED_1'))`,
   'shared-2': `import { test } from './shared.js'\ntest('shared', () => warn('SHARED_2'))`,
   off: `
-    const options = { assembly }
-    localCloudTest(options)('default', ({ cloud, cloudOptions }) => {
-      warn('BY_DEFAULT')
-      expect(cloudOptions).toBe(options)
-    })
     localCloudTest({ assembly, failOnOutboxWarnings: false })('false', ({ cloud }) => warn('SWITCHED_OFF'))`,
 }
 
@@ -91,7 +94,7 @@ beforeAll(async () => {
   await symlink(pathOf('node_modules'), join(folder, 'node_modules'), 'junction')
   for (const [name, code] of Object.entries(FILES))
     await writeFile(join(folder, `${name}.test.js`), HEAD + code)
-  const shared = 'export const test = localCloudTest({ failOnOutboxWarnings: true })'
+  const shared = 'export const test = localCloudTest()'
   await writeFile(join(folder, 'shared.js'), HEAD + shared)
   // One process runs all files, so a subscriber or a warning that a file leaves behind would show in the next.
   const flags = ['--no-isolate', '--maxWorkers=1', '--no-cache', '--testTimeout=120000']
@@ -130,7 +133,7 @@ it("a function's warning fails the test that invoked it, even with --no-warnings
 
 it("the error has each code and message, even if the warning is the test's last step", () => {
   expect(errorsOf('tests', 'two')).toEqual([
-    'Error: This test got 2 warnings, and `failOnOutboxWarnings` is set:\n- [OUTBOX_ONE] Text of ONE\n- [OUTBOX_TWO] Text of TWO',
+    'Error: This test got 2 warnings (see `failOnOutboxWarnings`):\n- [OUTBOX_ONE] Text of ONE\n- [OUTBOX_TWO] Text of TWO',
   ])
 })
 
@@ -156,10 +159,10 @@ it('a test with more fixtures is checked too', () => {
   expect(errorsOf('tests', 'extended')).toEqual([expect.stringContaining('OUTBOX_EXTENDED')])
 })
 
-it("a test's warning fails neither a later test nor the file, and other warnings fail nothing", () => {
+it("a test's warning fails neither a later test nor the file, and hints and other warnings fail nothing", () => {
   const { assertionResults, message } = resultOf('tests')
   const passed = assertionResults.filter(({ status }) => status === 'passed')
-  expect(passed.map(({ title }) => title)).toEqual(['clean', 'last'])
+  expect(passed.map(({ title }) => title)).toEqual(['clean', 'hints', 'last'])
   expect(message).toBe('')
 })
 
@@ -167,7 +170,7 @@ it('a warning that belongs to no single test fails the file, and none of its tes
   expect(statusesOf('file')).toEqual(['passed', 'passed', 'passed', 'skipped'])
   expect(resultOf('file').status).toBe('failed')
   expect(resultOf('file').message.split('\n')).toEqual([
-    'This file got 5 warnings, and `failOnOutboxWarnings` is set:',
+    'This file got 5 warnings (see `failOnOutboxWarnings`):',
     '- Outside the tests of `localCloudTest`: [OUTBOX_BEFORE_ALL] Text of BEFORE_ALL',
     '- During the deployment: [OUTBOX_DEPLOYMENT] Text of DEPLOYMENT',
     "- During the concurrent tests 'left', 'right': [OUTBOX_CONCURRENT] Text of CONCURRENT",
@@ -186,8 +189,8 @@ it.each([1, 2])('a `test` that two files import checks file %i', (number) => {
   expect(errorsOf(`shared-${number}`, 'shared')).toEqual([expect.stringContaining(`OUTBOX_SHARED_${number}`)])
 })
 
-it('without the option, a warning fails nothing', () => {
-  expect(statusesOf('off')).toEqual(['passed', 'passed'])
+it('with `failOnOutboxWarnings: false`, a warning fails nothing', () => {
+  expect(statusesOf('off')).toEqual(['passed'])
   expect(resultOf('off').status).toBe('passed')
 })
 
