@@ -3,7 +3,7 @@ import { OutboxError } from '../errors.js'
 import { type Allowance, MAX_LEFT_IN_QUEUE } from './keeper.js'
 
 /**
- * One run of the keeper that a stack's compact consumers share. They are served side by side, so that a flooded or
+ * One run of a keeper that several consumers share. They are served side by side, so that a flooded or
  * denied queue holds up no other.
  *
  * @param keep does the work of one consumer's own keeper
@@ -16,7 +16,7 @@ export async function keepAll(
   if (!input?.consumers?.length)
     throw new OutboxError(
       'INVALID_CONFIGURATION',
-      "Expected `consumers` in the event. To run this keeper by hand, pass it the input of its stack's KeeperSchedule",
+      'Expected `consumers` in the event. To run this keeper by hand, pass it the input of its KeeperSchedule',
       { path: 'consumers' },
     )
   const allowance = { left: MAX_LEFT_IN_QUEUE }
