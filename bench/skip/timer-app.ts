@@ -53,8 +53,7 @@ export async function synthTimerApp(outdir: string, options: TimerAppOptions = {
     (name) =>
       new TransactionalOutbox(stack, name, {
         source: name,
-        compact: true,
-        monitoring: { topic, alarms: 'recommended' },
+        monitoring: { topic },
         verify: { hourly: true, memorySize: 512 },
         retention: Duration.days(14),
         archive: true,

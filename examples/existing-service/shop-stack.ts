@@ -36,8 +36,7 @@ export class ShopStack extends Stack {
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'shop.baskets',
       eventBus,
-      compact: true,
-      monitoring: { topic, alarms: 'recommended' },
+      monitoring: { topic },
     })
     outbox.grantWrite(checkout)
 

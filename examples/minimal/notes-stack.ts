@@ -18,8 +18,7 @@ export class NotesStack extends Stack {
     topic.addSubscription(new EmailSubscription('you@example.com'))
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'notes',
-      compact: true,
-      monitoring: { topic, alarms: 'recommended' },
+      monitoring: { topic },
     })
     const writer = this.#function('Writer', 'writer.ts')
     // Transactions and reads. `grantWrite` alone allows no reads.

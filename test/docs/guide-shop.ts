@@ -32,10 +32,9 @@ export async function guideShop(mailUrl: string): Promise<App> {
         context: { 'aws:cdk:enable-path-metadata': true, 'aws:cdk:enable-asset-metadata': true },
       })
       const shop = new Stack(app, 'Shop')
-      const monitoring = { topic: new Topic(shop, 'Alarms'), alarms: 'recommended' } as const
+      const monitoring = { topic: new Topic(shop, 'Alarms') } as const
       const outbox = new TransactionalOutbox(shop, 'Outbox', {
         source: 'shop.orders',
-        compact: true,
         monitoring,
       })
       outbox.addConsumer(mail, { handler: addFunction(shop, 'mail.ts') })

@@ -18,7 +18,7 @@ it("`environmentOf` returns a web function's variables, its stand-ins and the ke
   await writeFile(join(code, 'index.js'), '')
   const { cloud } = await setUpExample((app) => {
     const stack = new Stack(app, 'Shop')
-    const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', compact: true })
+    const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop' })
     const CURRENCY = StringParameter.valueForStringParameter(stack, '/shop/currency')
     const api = new WebFunction(stack, 'Api', {
       code: WebFunctionCode.fromAssetToManagedBucket(code),

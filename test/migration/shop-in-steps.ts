@@ -121,8 +121,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
       ? new TransactionalOutbox(shared, 'Outbox', {
           source: 'shop.baskets',
           eventBus,
-          compact: true,
-          monitoring: { topic: new Topic(shared, 'Alarms'), alarms: 'recommended' },
+          monitoring: { topic: new Topic(shared, 'Alarms') },
         })
       : undefined
   outbox?.grantWrite(checkout)

@@ -31,8 +31,7 @@ export function addGuideStack(app: App, props: TransactionalOutboxProps = {}): G
   const stack = new Stack(app, GUIDE_SERVICE.stack)
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: GUIDE_SERVICE.source,
-    compact: true,
-    monitoring: { topic: new Topic(stack, 'Alarms'), alarms: 'recommended' },
+    monitoring: { topic: new Topic(stack, 'Alarms') },
     ...props,
   })
   const table = new TableV2(stack, 'Table', {

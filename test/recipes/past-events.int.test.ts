@@ -27,7 +27,6 @@ function addServices(app: App): GuideStack {
   const shop = addGuideStack(app, { source: 'shop', archive: true, monitoring: false })
   const props = {
     source: 'billing',
-    compact: true,
     monitoring: false,
     eventBus: shop.outbox.eventBus,
   } as const

@@ -22,16 +22,11 @@ const DEPENDENTS = [
   'docs/guarantees.md',
 ]
 
-/** `Standard` has its own keeper, and the other two share one. */
-type Consumer = 'Standard' | 'Verified' | 'Disconnected'
+/** They share a keeper. Only the rule of `Disconnected` is ever broken. */
+type Consumer = 'Stopped' | 'Disconnected'
 
 /** A metric that exists shows a new value sooner than its first. */
 const NEXT_VALUE: Patience = { ...METRIC_DELAY, within: 180 }
-
-async function runKeeper(context: CheckContext, keeper: 'Standard' | 'Shared'): Promise<void> {
-  await context.clock.sleep(SETTLE_TIME)
-  await invokeScheduled(context, `${keeper}KeeperSchedule`, 'RequestResponse')
-}
 
 /** How many runs have found a fault, according to the metric that `consumer-stalled` reads. */
 async function reports(context: CheckContext, consumer: Consumer): Promise<number> {
@@ -41,7 +36,8 @@ async function reports(context: CheckContext, consumer: Consumer): Promise<numbe
 
 async function isReported(context: CheckContext, patience: Patience): Promise<boolean> {
   const before = await reports(context, 'Disconnected')
-  await runKeeper(context, 'Shared')
+  await context.clock.sleep(SETTLE_TIME)
+  await invokeScheduled(context, 'KeeperSchedule', 'RequestResponse')
   return poll(context, patience, async () => (await reports(context, 'Disconnected')) > before, Boolean)
 }
 
@@ -100,10 +96,9 @@ export const KEEPER_CHECKS: readonly Check[] = [
     dependents: DEPENDENTS,
     expected: 'nothing reported',
     run: async (context) => {
-      const [reportsShow] = await Promise.all([lostTarget(context), runKeeper(context, 'Standard')])
+      const reportsShow = await lostTarget(context)
       await context.clock.sleep(LATE_REPORTS)
-      for (const consumer of ['Standard', 'Verified'] as const)
-        if ((await reports(context, consumer)) > 0) return `${consumer} reported as disconnected`
+      if ((await reports(context, 'Stopped')) > 0) return 'a working rule was reported as disconnected'
       if (!reportsShow) throw new CannotRun('A broken rule is not reported either. See keeper-rule-broken.')
       return 'nothing reported'
     },
@@ -111,8 +106,7 @@ export const KEEPER_CHECKS: readonly Check[] = [
   {
     id: 'alarm-consumer-disconnected',
     kind: 'requirement',
-    assumption:
-      "CloudWatch can evaluate a compact consumer's merged alarm, which fires after two reports of a broken rule.",
+    assumption: 'The alarm `consumer-stalled` fires after the keeper has reported a broken rule twice.',
     dependents: ['lib/cdk/monitoring/stalled-alarm.ts', 'docs/alarms.md'],
     expected: 'ALARM',
     run: async (context) => {

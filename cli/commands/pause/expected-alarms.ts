@@ -1,4 +1,4 @@
-// Names the alarms that a pause causes. An app can have all alarms, the essential ones or none, so this reads which exist.
+// Names the alarms that a pause causes. An app can have all alarms, the recommended ones or none, so this reads which exist.
 
 import { groupBy } from '../../../lib/util/collections.js'
 import { monitoredName } from '../shared/aws/find-outbox.js'

@@ -19,8 +19,7 @@ export class ShopStack extends Stack {
     topic.addSubscription(new EmailSubscription('you@example.com'))
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'shop',
-      compact: true,
-      monitoring: { topic, alarms: 'recommended' },
+      monitoring: { topic },
     })
 
     const api = new ApplicationLoadBalancedFargateService(this, 'Api', {

@@ -43,8 +43,7 @@ function addOutbox(stack: Stack, source: string): { outbox: TransactionalOutbox;
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source,
     eventBus: EventBus.fromEventBusName(stack, 'Bus', BUS_NAME),
-    compact: true,
-    monitoring: { topic, alarms: 'recommended' },
+    monitoring: { topic },
     verify: { hourly: true, memorySize: 512 },
     retention: Duration.days(14),
     archive: true,

@@ -18,8 +18,7 @@ export function addToAmplify(backend: Backend): void {
   topic.addSubscription(new EmailSubscription('you@example.com'))
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'notes',
-    compact: true,
-    monitoring: { topic, alarms: 'recommended' },
+    monitoring: { topic },
   })
   outbox.grantReadWrite(backend.writer.resources.lambda)
 

@@ -13,8 +13,7 @@ export class OutboxStack extends Stack {
     topic.addSubscription(new EmailSubscription('you@example.com'))
     const outbox = new TransactionalOutbox(this, 'Outbox', {
       source: 'notes',
-      compact: true,
-      monitoring: { topic, alarms: 'recommended' },
+      monitoring: { topic },
     })
     const policy = new ManagedPolicy(this, 'WriterPolicy')
     outbox.grantReadWrite(policy)

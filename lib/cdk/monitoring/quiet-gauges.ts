@@ -9,7 +9,7 @@ import { finalProperty } from '../synth/final-values.js'
 import { resourcesIn } from '../synth/resource-type.js'
 import type { OutboxMetrics } from './metrics.js'
 
-/** The sweeper's gauges that the essential alarms don't read. */
+/** The sweeper's gauges that the recommended alarms don't read. */
 const GAUGES: readonly string[] = [METRIC.pending, METRIC.scheduled, METRIC.noticesWaiting]
 
 /** Tells the sweeper to report no 0 for these gauges, unless an alarm of the app reads them: ours, or the user's. */

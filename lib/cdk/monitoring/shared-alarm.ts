@@ -1,4 +1,4 @@
-// The alarm of a stack's keeper is among the alarms of each consumer that the keeper serves.
+// The alarm of a shared keeper is among the alarms of each consumer that the keeper serves.
 
 import { Intrinsic, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch'

@@ -4,7 +4,7 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import { LocalCloud } from 'serverless-outbox/local'
 import * as testing from 'serverless-outbox/testing'
 
-export const props: TransactionalOutboxProps = { source: 'trial', compact: true }
+export const props: TransactionalOutboxProps = { source: 'trial' }
 export const names: readonly unknown[] = [TransactionalOutbox, LocalCloud, isOutboxError, testing]
 export type ErrorCode = OutboxError['code']
 

@@ -27,7 +27,6 @@ function notesOf(orders: Service, credit: Service): string[] {
     const outbox = new TransactionalOutbox(stack, 'Outbox', {
       ...bus,
       source,
-      compact: true,
       monitoring: false,
     })
     for (const name of consumers)

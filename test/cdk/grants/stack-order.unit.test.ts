@@ -22,7 +22,7 @@ function synth(grants: readonly string[], layout: Layout): AppState {
   for (const stack of [shop, stock]) {
     const source = stack.node.id
     const eventBus = ownedBus ?? EventBus.fromEventBusName(stack, 'Bus', 'company')
-    const common = { eventBus, compact: true, monitoring: false } as const
+    const common = { eventBus, monitoring: false } as const
     const verify = grants.includes(`${source} verify`)
     const outbox = new TransactionalOutbox(stack, 'Outbox', { ...common, source, verify })
     if (grants.includes(`${source} on call`))

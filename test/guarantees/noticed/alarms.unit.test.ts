@@ -67,8 +67,7 @@ for (const [reason, rows] of Object.entries(STUCK))
         if (row.raises === 'dead letter') expect(dead).toEqual(['stuck'])
         else {
           expect(waiting).toContain('stuck')
-          expect(fired.recommended).toContainEqual(row.raises === 'an alarm' ? expect.anything() : row.raises)
-          expect(fired.essential).toEqual(['consumer-stalled'])
+          expect(fired).toContainEqual(row.raises === 'an alarm' ? expect.anything() : row.raises)
         }
         const reasons = vi.mocked(decideRetryAge).mock.calls.map(([, returned]) => returned.reason)
         if (reason !== 'notSettled') expect(new Set(reasons)).toContain(reason)
@@ -79,7 +78,7 @@ for (const row of HEALTHY.filter((one) => isLong || !one.isLong))
   describe(`no alarm fires if ${row.title}`, () => {
     it.each(cellsOf(row))('%s', async (_, kind, conditions) => {
       const { waiting, dead, fired } = await simulateAlarms(kind, row, conditions, row.minutes)
-      expect({ ...fired, dead }).toEqual({ recommended: [], essential: [], dead: [] })
+      expect({ fired, dead }).toEqual({ fired: [], dead: [] })
       expect(waiting.filter((id) => !id.startsWith('other'))).toEqual([])
     })
   })

@@ -28,7 +28,7 @@ import { ModelledQueue } from '../../support/simulation/modelled-queue.js'
 import { ModelledTable } from '../../support/simulation/modelled-table.js'
 
 /** A kind of consumer. */
-export interface Kind extends Omit<DeploySettings, 'alarms'> {
+export interface Kind extends Omit<DeploySettings, 'hasAlarms'> {
   readonly effects: ConsumerDefinition['effects']
   readonly order?: 'fromFirst'
   readonly batch?: { readonly maxEvents: number }
@@ -137,14 +137,10 @@ function definitionOf({ effects, order, batch }: Kind): ConsumerDefinition {
 const deployments = new Map<Kind, ReturnType<typeof deploy>>()
 
 function deploy(kind: Kind) {
-  const essential = deployConsumers(definitionOf(kind), { ...kind, alarms: 'essential' })
-  return deployConsumers(definitionOf(kind), { ...kind, alarms: 'recommended' }).map(
-    ({ alarms, queue, ...deployed }, index) => ({
-      ...deployed,
-      queueSettings: { ...queue, retriesGoLast: !kind.fifo },
-      alarms: { recommended: alarms, essential: essential[index]?.alarms },
-    }),
-  )
+  return deployConsumers(definitionOf(kind), { ...kind, hasAlarms: true }).map(({ queue, ...deployed }) => ({
+    ...deployed,
+    queueSettings: { ...queue, retriesGoLast: !kind.fifo },
+  }))
 }
 
 /** Runs a scenario for some minutes. */
@@ -302,10 +298,7 @@ export async function simulateAlarms(
     waiting: [...bodies.keys()].filter((id) => consumers.some(({ queue }) => queue.has(id))),
     dead: consumers.flatMap(({ queue }) => [...queue.deadLetters.keys()]),
     /** The names of the alarms that have fired at some time. */
-    fired: {
-      recommended: fired(consumers, 'recommended', minutes),
-      essential: fired(consumers, 'essential', minutes),
-    },
+    fired: fired(consumers, minutes),
   }
 }
 
@@ -364,12 +357,12 @@ async function reportQueueMetrics(consumer: Simulated): Promise<never> {
   }
 }
 
-function fired(consumers: readonly Simulated[], set: keyof Simulated['alarms'], length: number): string[] {
-  if (!consumers.every(({ alarms }) => alarms[set]?.has('consumer-stalled')))
-    throw new Error(`Expected the ${set} alarms in the template`)
+function fired(consumers: readonly Simulated[], length: number): string[] {
+  if (!consumers.every(({ alarms }) => alarms.has('consumer-stalled')))
+    throw new Error('Expected the alarms in the template')
   return ALARMS.filter((name) =>
     consumers.some(({ alarms, minutes }) => {
-      const alarm = alarms[set]?.get(name)
+      const alarm = alarms.get(name)
       return alarm && !alarmHistory(alarm, length, (minute) => minutes.get(minute) ?? {}).isQuiet()
     }),
   )

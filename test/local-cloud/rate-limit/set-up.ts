@@ -55,7 +55,6 @@ function synth(
   const sweeper = { interval: Duration.hours(1) }
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
-    compact: true,
     monitoring: false,
     sweeper,
     ...props,

@@ -23,8 +23,8 @@ export interface DeploySettings {
   readonly fifo?: boolean
   readonly giveUpAfter?: number
   readonly backlogAlarmAfter?: number
-  /** The essential alarms come with the compact layout. @default - none */
-  readonly alarms?: 'recommended' | 'essential'
+  /** @default false */
+  readonly hasAlarms?: boolean
 }
 
 /** Lambda starts with five pollers, and goes down to two while a queue is quiet. */
@@ -34,7 +34,7 @@ const duration = (seconds: number | undefined) =>
   seconds === undefined ? undefined : Duration.seconds(seconds)
 
 export function deployConsumers(definition: ConsumerDefinition, settings: DeploySettings) {
-  const { consumers = 1, rate, timeout = 30, batchSize, fifo, giveUpAfter, alarms } = settings
+  const { consumers = 1, rate, timeout = 30, batchSize, fifo, giveUpAfter, hasAlarms } = settings
   const stack = new Stack(new App({ context: { 'aws:cdk:disable-asset-staging': true } }), 'Shop')
   const eventBus = new EventBus(stack, 'Bus')
   const rateLimit =
@@ -53,8 +53,7 @@ export function deployConsumers(definition: ConsumerDefinition, settings: Deploy
       handler: handlerFunction(stack, `F${name}`, { timeout: Duration.seconds(timeout) }),
       retry: giveUpAfter === undefined ? undefined : { giveUpAfter: Duration.seconds(giveUpAfter) },
       backlogAlarmAfter: duration(settings.backlogAlarmAfter),
-      compact: alarms !== 'recommended',
-      monitoring: alarms !== undefined && { alarms },
+      monitoring: hasAlarms ? {} : false,
     })
   const template = Template.fromStack(stack)
   const resources = Object.entries(template.toJSON()['Resources'])

@@ -1,4 +1,4 @@
-// The essential alarms only say that events are late. This reads the metrics of the alarms that would say why.
+// The recommended alarms only say that events are late. This reads the metrics of the alarms that would say why.
 
 import { OWNER_INDEX } from '../../../../lib/store/layout.js'
 import { METRIC } from '../../../../lib/telemetry/names.js'
