@@ -71,8 +71,6 @@ function addShopService(stack: Stack): TransactionalOutbox {
 
   const placeOrder = recipeFunction(stack, 'PlaceOrder', 'checkout/place-order.ts')
   outbox.grantReadWrite(placeOrder)
-  // The writer goes live last, so that the manager misses no event.
-  placeOrder.node.addDependency(consumer, handler)
   const resource = placeOrder.node.defaultChild as CfnFunction
   resource.addMetadata('outbox:requests', BUTTONS)
   return outbox

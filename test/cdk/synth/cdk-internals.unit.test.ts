@@ -8,7 +8,7 @@ import { Template } from 'aws-cdk-lib/assertions'
 import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
-import { CfnQueue } from 'aws-cdk-lib/aws-sqs'
+import { CfnQueue, Queue, QueuePolicy } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
 import {
   beforeTemplate,
@@ -17,6 +17,7 @@ import {
   logGroupOf,
   onOverflowPolicy,
   propertyOverrides,
+  queuePolicyOf,
   renderResource,
   replaceAttribute,
   unwrapReference,
@@ -86,6 +87,13 @@ it("finds a role's default policy", () => {
   const role = new Role(setUp().stack, 'Role', { assumedBy: new AccountRootPrincipal() })
   role.addToPolicy(new PolicyStatement({ actions: ['sqs:ListQueues'], resources: ['*'] }))
   expect(defaultPolicyOf(role)).toBeInstanceOf(Policy)
+})
+
+it("finds a queue's policy once it has a statement", () => {
+  const queue = new Queue(setUp().stack, 'Orders')
+  expect(queuePolicyOf(queue)).toBeUndefined()
+  queue.addToResourcePolicy(new PolicyStatement({ actions: ['sqs:SendMessage'] }))
+  expect(queuePolicyOf(queue)).toBeInstanceOf(QueuePolicy)
 })
 
 it.each([true, false])(
