@@ -62,7 +62,7 @@ export const tableKeys: Check = {
 /** https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_DescribeTimeToLive.html */
 export const tableTtl: Check = {
   name: 'time to live',
-  run: async ({ clients, outbox: { tableName, ttlAttribute } }) => {
+  run: async ({ clients, outbox: { tableName, ttlAttribute, environment }, options, consumers }) => {
     const { TimeToLiveDescription } = await clients.dynamodb.send(
       new DescribeTimeToLiveCommand({ TableName: tableName }),
     )
@@ -73,12 +73,27 @@ export const tableTtl: Check = {
         `It is ${status}: published events never expire`,
         `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table`,
       )
-    return there === ttlAttribute
-      ? ok(`enabled on ${ttlAttribute}`)
-      : problem(
-          `The table's TTL attribute is ${there}, but the outbox writes ${ttlAttribute}`,
-          `ttlAttribute: '${there}' on the outbox`,
-        )
+    // With only `--table`, nothing says which name the outbox writes.
+    const isKnown = Boolean(options.ttlAttribute ?? environment[ENVIRONMENT.ttlAttribute])
+    const mismatch = (writer: string, written: string, fix: string): Answer =>
+      problem(
+        `The table's TTL attribute is ${there}, but ${writer} writes ${written}, so its items never expire`,
+        fix,
+      )
+    if (isKnown && there !== ttlAttribute)
+      return mismatch('the outbox', ttlAttribute, `ttlAttribute: '${there}' on the outbox`)
+    // The check `consumers` says why they cannot be read.
+    const { read = [] } = (await consumers().catch(() => undefined)) ?? {}
+    const ofInboxes = read.flatMap(({ consumer }) =>
+      consumer?.inbox?.tableName === tableName && consumer.inbox.ttlAttribute !== there
+        ? mismatch(
+            `the inbox of ${consumer.name}`,
+            consumer.inbox.ttlAttribute,
+            `ttlAttribute: '${there}' in that consumer's inbox`,
+          )
+        : [],
+    )
+    return ofInboxes.length > 0 ? ofInboxes : ok(`enabled on ${there}`)
   },
 }
 

@@ -1,5 +1,6 @@
 import type { TableDescription } from '@aws-sdk/client-dynamodb'
 import { describe, expect, it } from 'vitest'
+import { tableTtl } from '../../../../commands/doctor/checks/table.js'
 import { type Deployment, notFound, runCheck, TABLE } from '../set-up.js'
 
 const [ownerIndex] = TABLE.GlobalSecondaryIndexes ?? []
@@ -42,6 +43,58 @@ describe("the table's settings", () => {
   ])('are fine with %s', async (_, deployment) => {
     expect(await runCheck('table settings', deployment)).toEqual([])
   })
+})
+
+describe('time to live', () => {
+  const OWN = 'obExpiresAt'
+  const inbox = (name: string, tableName: string, ttlAttribute: string) => ({
+    consumer: { name, inbox: { tableName, ttlAttribute } },
+  })
+
+  /** Checks a table whose TTL is on `there`. Without `written`, the command was only given the table's name. */
+  function check(there: string, written: string | undefined, ...read: object[]) {
+    const TimeToLiveDescription = { AttributeName: there, TimeToLiveStatus: 'ENABLED' }
+    return tableTtl.run({
+      clients: { dynamodb: { send: async () => ({ TimeToLiveDescription }) } },
+      outbox: {
+        tableName: 'table',
+        ttlAttribute: written ?? OWN,
+        environment: { OUTBOX_TTL_ATTRIBUTE: written },
+      },
+      options: {},
+      consumers: async () => ({ read }),
+    } as never)
+  }
+
+  it('is a problem if a deployment has renamed the attribute for the outbox, but not on the table', async () => {
+    expect(await check('expiresAt', OWN)).toEqual({
+      result: 'problem',
+      what: "The table's TTL attribute is expiresAt, but the outbox writes obExpiresAt, so its items never expire",
+      mend: "ttlAttribute: 'expiresAt' on the outbox",
+    })
+  })
+
+  it("is a problem if an inbox in the outbox's table writes another attribute", async () => {
+    const inboxes = [
+      inbox('Mail', 'table', 'expiresAt'),
+      inbox('Audit', 'table', OWN),
+      inbox('Own', 'other', 'ttl'),
+    ]
+    expect(await check(OWN, OWN, ...inboxes)).toEqual([
+      {
+        result: 'problem',
+        what: expect.stringContaining('the inbox of Mail writes expiresAt'),
+        mend: "ttlAttribute: 'obExpiresAt' in that consumer's inbox",
+      },
+    ])
+  })
+
+  it.each(['expiresAt', undefined])(
+    'is fine on `expiresAt` if the outbox is known to write %s',
+    async (written) => {
+      expect(await check('expiresAt', written)).toEqual({ result: 'ok', what: 'enabled on expiresAt' })
+    },
+  )
 })
 
 describe("the stream's readers", () => {
