@@ -15,7 +15,7 @@ import { peakMegabytes } from '../shared/peak-memory.js'
 const CONCURRENT_CALLS = 16
 
 const documents = DynamoDBDocumentClient.from(new DynamoDBClient({}))
-const index = new OwnerIndex(documents, { tableName: 'bench', keys, ttlAttribute: 'expiresAt' })
+const index = new OwnerIndex(documents, { tableName: 'bench', keys, ttlAttribute: 'obExpiresAt' })
 const read = (Keys: Record<string, string>[], ConsistentRead: boolean): Promise<unknown> =>
   documents.send(new BatchGetCommand({ RequestItems: { bench: { Keys, ConsistentRead } } }))
 

@@ -47,7 +47,7 @@ export async function synthTimerApp(outdir: string, options: TimerAppOptions = {
   const table = new Table(stack, 'Results', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
-    timeToLiveAttribute: 'expiresAt',
+    timeToLiveAttribute: 'obExpiresAt',
   })
   const outboxes = names.map(
     (name) =>

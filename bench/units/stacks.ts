@@ -50,7 +50,7 @@ export function outboxStack(
       : { monitoring: { topic, alarms: layout } }),
   })
   outbox.grantReadWrite(appFunction(stack, 'Writer', codeOf('transact-with-key')))
-  const table = appTable(stack, 'Shipments', 'expiresAt')
+  const table = appTable(stack, 'Shipments', 'obExpiresAt')
   for (const name of consumers) {
     const handler = appFunction(stack, `${name}Consumer`, codeOf('consumer'))
     const definition = defineConsumer(name, { events: [orderPlaced], effects: 'transaction' })

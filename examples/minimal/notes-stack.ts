@@ -28,7 +28,7 @@ export class NotesStack extends Stack {
     const table = new TableV2(this, 'ReaderTable', {
       partitionKey: { name: 'pk', type: AttributeType.STRING },
       sortKey: { name: 'sk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'expiresAt',
+      timeToLiveAttribute: 'obExpiresAt',
     })
     outbox.addConsumer(reading, { handler: reader, inbox: { table } })
     table.grant(reader, 'dynamodb:PutItem')

@@ -16,7 +16,7 @@ export class Shipping extends Construct {
       partitionKey: { name: 'pk', type: AttributeType.STRING },
       billing: Billing.onDemand(),
       pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
-      timeToLiveAttribute: 'expiresAt',
+      timeToLiveAttribute: 'obExpiresAt',
       removalPolicy: RemovalPolicy.RETAIN,
     })
     const handler = exampleFunction(this, 'Function', { entry: 'shipping.ts' })

@@ -46,7 +46,7 @@ describe('the default redrive function', () => {
       name: outbox.outboxName,
       tableName: expect.stringContaining('OutboxTable'),
       keys: { partitionKey: 'pk', sortKey: 'sk' },
-      ttlAttribute: 'expiresAt',
+      ttlAttribute: 'obExpiresAt',
     })
     expect(Object.keys(environment).toSorted()).toEqual(
       [...variablesRead(parseRedriveEnvironment, environment), 'POWERTOOLS_LOG_LEVEL'].toSorted(),

@@ -56,7 +56,7 @@ export async function guideShop(mailUrl: string): Promise<App> {
       const items = new TableV2(warehouse, 'Items', {
         partitionKey: { name: 'pk', type: AttributeType.STRING },
         sortKey: { name: 'sk', type: AttributeType.STRING },
-        timeToLiveAttribute: 'expiresAt',
+        timeToLiveAttribute: 'obExpiresAt',
       })
       for (const [name, definition] of Object.entries({ gifts, books })) {
         const scope = new Construct(warehouse, name)

@@ -17,7 +17,7 @@ export function addProductionOutbox(stack: Stack): TransactionalOutbox {
     shipments: new TableV2(stack, 'Shipments', {
       partitionKey: { name: 'pk', type: AttributeType.STRING },
       sortKey: { name: 'sk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'expiresAt',
+      timeToLiveAttribute: 'obExpiresAt',
     }),
   })
 }

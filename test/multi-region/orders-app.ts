@@ -22,7 +22,7 @@ class OrdersTable extends Stack {
       replicas: OTHERS.map((region) => ({ region })),
       // The replicas get these settings too.
       dynamoStream: StreamViewType.NEW_IMAGE,
-      timeToLiveAttribute: 'expiresAt',
+      timeToLiveAttribute: 'obExpiresAt',
       globalSecondaryIndexes: [OUTBOX_INDEX],
       removalPolicy: RemovalPolicy.RETAIN,
     })
@@ -44,6 +44,7 @@ export class Orders extends Stack {
       source: 'orders',
       table: localReplica(this),
       tableHas: { ownerIndex: true, timeToLive: true, newImages: true },
+      ttlAttribute: 'obExpiresAt',
     })
   }
 }

@@ -148,7 +148,6 @@ const relay = {
 describe('parseWriterEnvironment', () => {
   it('needs only a table and a source, and has defaults for the rest', () => {
     expect(parseWriterEnvironment(writer)).toEqual({
-      ttlAttribute: 'expiresAt',
       tableName: 'orders',
       source: 'shop',
       keys: { partitionKey: 'pk', sortKey: 'sk' },

@@ -42,6 +42,20 @@ async function recordOf(result: unknown, requestContext?: () => RequestContext) 
   return requests()[0]?.items[0]?.Put?.Item ?? {}
 }
 
+it.each([
+  [undefined, ['obExpiresAt', 'expiresAt']],
+  ['obExpiresAt', ['obExpiresAt']],
+  ['ttl', ['ttl']],
+])('with the `ttlAttribute` %s, a record expires after a day by %j', async (ttlAttribute, names) => {
+  const { outbox, dynamodb, requests } = setUpOutbox({ ttlAttribute })
+  dynamodb.on(GetCommand).resolves({})
+  await outbox.transact(() => 1, once)
+  const numbers = Object.entries(requests()[0]?.items[0]?.Put?.Item ?? {}).filter(
+    ([, value]) => typeof value === 'number',
+  )
+  expect(numbers).toEqual(names.map((name) => [name, Date.parse('2026-12-01T12:00:00Z') / 1000]))
+})
+
 describe('a repeated request', () => {
   it('returns the first result, and writes nothing, even if work would now throw', async () => {
     const { outbox, events, writes } = recordOutbox()

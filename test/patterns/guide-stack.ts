@@ -37,7 +37,7 @@ export function addGuideStack(app: App, props: TransactionalOutboxProps = {}): G
   const table = new TableV2(stack, 'Table', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
-    timeToLiveAttribute: 'expiresAt',
+    timeToLiveAttribute: 'obExpiresAt',
   })
   return { stack, outbox, table }
 }

@@ -2,7 +2,7 @@ import { marshall } from '@aws-sdk/util-dynamodb'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
-import { DEFAULT_KEYS, DEFAULT_TTL_ATTRIBUTE } from '../../lib/environment.js'
+import { DEFAULT_KEYS, OWN_TTL_ATTRIBUTE } from '../../lib/environment.js'
 import { defineEvent } from '../../lib/event/define-event.js'
 import { detailText } from '../../lib/event/detail.js'
 import { itemBytes } from '../../lib/store/item-bytes.js'
@@ -252,7 +252,7 @@ function published(fresh: Row): Row {
   const values = { publishedAt: '2026-11-30T12:00:01.000Z', expiresAt: 1_796_040_001 }
   const row: Record<string, string | number> = { ...fresh }
   for (const [attribute, operand] of Object.entries(TRANSITIONS.publish.set)) {
-    const name = attribute === 'ttl' ? DEFAULT_TTL_ATTRIBUTE : ATTRIBUTE[attribute as keyof typeof ATTRIBUTE]
+    const name = attribute === 'ttl' ? OWN_TTL_ATTRIBUTE : ATTRIBUTE[attribute as keyof typeof ATTRIBUTE]
     row[name] = 'literal' in operand ? operand.literal : values[operand.parameter as keyof typeof values]
   }
   for (const removed of TRANSITIONS.publish.remove ?? [])
@@ -265,7 +265,7 @@ describe('a row with 200 bytes of data, a correlation ID and a traceparent', () 
     const fresh = newOrderRow()
     const marked = published(fresh)
     // docs/data-model.md quotes these sizes.
-    expect([rowBytes(fresh), rowBytes(marked)]).toEqual([884, 912])
+    expect([rowBytes(fresh), rowBytes(marked)]).toEqual([884, 914])
     expect(rowBytes(fresh)).toBeLessThanOrEqual(WRITE_UNIT)
     expect(rowBytes(marked)).toBeLessThanOrEqual(WRITE_UNIT)
     // The writer's size calculation agrees with this test's.

@@ -8,7 +8,7 @@ export function addBalances(stack: Stack, outbox: TransactionalOutbox, handler: 
   const table = new TableV2(stack, 'BalancesV2Table', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
-    timeToLiveAttribute: 'expiresAt',
+    timeToLiveAttribute: 'obExpiresAt',
     pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
   })
   outbox.addConsumer(balances, { handler, inbox: { table } })

@@ -14,7 +14,7 @@ export function addSubscriptions(
   const subscriptions = new TableV2(Stack.of(outbox), 'Subscriptions', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
-    timeToLiveAttribute: 'expiresAt', // for the inboxes' records
+    timeToLiveAttribute: 'obExpiresAt', // for the inboxes' records
     pointInTimeRecoverySpecification: { pointInTimeRecoveryEnabled: true },
   })
   addPayments(outbox, subscriptions, charger)

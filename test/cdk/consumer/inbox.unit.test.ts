@@ -86,12 +86,12 @@ describe('an inbox in an unsuitable table of this app', () => {
       'no TTL',
       (stack) => new TableV2(stack, 'Orders', { partitionKey: pk, sortKey: sk }),
       {},
-      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the inbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
+      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
       'another TTL attribute',
       (stack) => new Table(stack, 'Orders', { partitionKey: pk, sortKey: sk, timeToLiveAttribute: 'until' }),
-      {},
+      { ttlAttribute: 'expiresAt' },
       "The table's time-to-live attribute is `until`, but the inbox expects `expiresAt`. Set `ttlAttribute: 'until'` on the inbox.",
     ],
     [

@@ -135,7 +135,7 @@ describe("a writer's environment", () => {
     expect(parseWriterEnvironment(variables(template(), 'Writer'))).toEqual({
       tableName: expect.stringContaining('OutboxTable'),
       keys: { partitionKey: 'pk', sortKey: 'sk' },
-      ttlAttribute: 'expiresAt',
+      ttlAttribute: 'obExpiresAt',
       source: 'orders',
       maxEventBytes: 200_000,
     })

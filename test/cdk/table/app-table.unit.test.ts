@@ -89,12 +89,7 @@ describe('an unsuitable table of this app', () => {
     [
       'a table without TTL',
       (stack) => new TableV2(stack, 'Orders', { ...suitable, timeToLiveAttribute: undefined }),
-      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it, and `ttlAttribute: 'obExpiresAt'` on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
-    ],
-    [
-      'another TTL attribute',
-      (stack) => new TableV2(stack, 'Orders', { ...suitable, timeToLiveAttribute: 'ttl' }),
-      "The table's time-to-live attribute is `ttl`, but the outbox expects `expiresAt`. Set `ttlAttribute: 'ttl'` on the outbox.",
+      "The table needs time to live. Set `timeToLiveAttribute: 'obExpiresAt'` on it. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own.",
     ],
     [
       'a TableV2 without the index',

@@ -82,10 +82,14 @@ describe('`tableProps`', () => {
     ['a key without a type', withIndex({ sortKeys: [{ name: 'c' }] }), /Indexes\[0\].sortKeys` to be/],
     ['text as a flag', { deletionProtection: 'false' }, /deletionProtection` to be `true` or `false`/],
     ["the outbox's own index", withIndex(OUTBOX_INDEX), /`outbox-by-owner`.*adds that index itself/],
-    ['the TTL attribute as a key', withIndex({ sortKey: key('expiresAt') }), /`by-customer`.*TTL attribute/],
+    [
+      'the TTL attribute as a key',
+      withIndex({ sortKey: key('obExpiresAt') }),
+      /`by-customer`.*TTL attribute/,
+    ],
     [
       'the TTL attribute among the keys',
-      withIndex({ sortKeys: [key('a'), key('expiresAt')] }),
+      withIndex({ sortKeys: [key('a'), key('obExpiresAt')] }),
       /TTL attribute/,
     ],
   ])('refuse %s', (_what, tableProps, error) => {

@@ -16,7 +16,7 @@ describe('the table that the outbox creates', () => {
   it.each([
     ['is billed on demand', { BillingMode: 'PAY_PER_REQUEST' }],
     ['streams new images', { StreamSpecification: { StreamViewType: 'NEW_IMAGE' } }],
-    ['expires rows', { TimeToLiveSpecification: { AttributeName: 'expiresAt', Enabled: true } }],
+    ['expires rows', { TimeToLiveSpecification: { AttributeName: 'obExpiresAt', Enabled: true } }],
     [
       'has the keys `pk` and `sk`',
       {

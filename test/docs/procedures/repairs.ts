@@ -162,7 +162,7 @@ export async function restoreDeletedTable(service: Service): Promise<void> {
   await cloud.clock.advance('3m')
   expect((await attempt(doctor)).printed).toContain(`${table}$DeletedTableBackup`)
 
-  const names = { table, 'table ARN': arn, 'TTL attribute': 'expiresAt' }
+  const names = { table, 'table ARN': arn, 'TTL attribute': 'obExpiresAt' }
   const stubs = settingStubs(arn, () => cloud.policies.setOnResources(arn, [[arn, statements]]))
   await follow(RUNBOOK, DELETED_TABLE, {
     byHand: {

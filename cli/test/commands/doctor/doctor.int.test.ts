@@ -52,7 +52,7 @@ it('finds nothing wrong with a healthy outbox', async () => {
     [
       'ok  table  <table> is ACTIVE',
       'ok  keys  pk and sk, strings',
-      'ok  time to live  enabled on expiresAt',
+      'ok  time to live  enabled on obExpiresAt',
       'ok  stream  with NEW_IMAGE',
       'ok  index  outbox-by-owner is ACTIVE',
       'ok  relay mapping  Enabled',
@@ -133,7 +133,7 @@ it('finds manual changes, and says how to fix each', async () => {
   await documents.send(
     new UpdateTimeToLiveCommand({
       TableName: tableName,
-      TimeToLiveSpecification: { Enabled: false, AttributeName: 'expiresAt' },
+      TimeToLiveSpecification: { Enabled: false, AttributeName: 'obExpiresAt' },
     }),
   )
   await queues.send(

@@ -119,7 +119,7 @@ describe('findOutbox', () => {
       name: 'from-env',
       tableName: 'from-env',
       keys: { partitionKey: 'pk' },
-      ttlAttribute: 'expiresAt',
+      ttlAttribute: 'obExpiresAt',
       eventBusArn: 'arn:bus',
     })
     expect(await find({}, { table: 'flag', sortKey: 'range', bus: 'other' })).toMatchObject({
