@@ -22,7 +22,7 @@ export const SKIP_PRINTER: Printer<Move, void> = {
       move,
       false,
       move.isBack
-        ? `Moved back. ${move.consumer.name} continues with ${target(move)}.`
+        ? `Moved back. ${move.consumer.name} continues with ${target(move)}. Redrive any new events that are dead letters.`
         : `Skipped ${move.skipped.join(', ')}. Held events continue at their next check. Redrive any that are dead letters.`,
     ),
 }

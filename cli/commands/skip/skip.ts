@@ -2,6 +2,7 @@ import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { type Aggregate, InboxStore, type InboxTable } from '../../../lib/consumer/inbox/inbox-store.js'
 import { type Place, type Position, positionBefore } from '../../../lib/consumer/message/order.js'
+import type { EventTimes } from '../../../lib/consumer/message/restart.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError, isDenied } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
@@ -22,6 +23,7 @@ export interface Move extends Plan {
   readonly consumer: Consumer & { readonly inbox: InboxTable }
   readonly aggregate: Aggregate
   readonly from: Position | undefined
+  readonly times: EventTimes
   readonly to: Place
   readonly isBack: boolean
 }
@@ -37,32 +39,37 @@ export function skip(
   const isBack = options.back === true
 
   const check = async (
-    { consumer, from }: Pick<Move, 'consumer' | 'from'>,
+    { consumer, from, times }: Pick<Move, 'consumer' | 'from' | 'times'>,
     { note }: Feedback,
   ): Promise<Plan> => {
     const { known, gaps } = await knownEvents(clients, outbox, { consumer, aggregate, from }, options)
     for (const line of gapLines(gaps)) note(line)
     return isBack && from !== undefined
-      ? planBack({ from, to, known, force })
+      ? planBack({ from, times, to, known, force })
       : planForward({ from, to, known, force })
   }
 
   const plan = async (consumer: Move['consumer'], feedback: Feedback): Promise<Move> => {
-    const from = await new InboxStore(clients.documents, consumer.name, consumer.inbox).position(aggregate)
+    const store = new InboxStore(clients.documents, consumer.name, consumer.inbox)
+    const { highest: from, ...times } = await store.storedPosition(aggregate)
     const label = `${aggregate.aggregateType}/${aggregate.aggregateId}`
     const state =
       from === undefined ? `no event of ${label}` : `or skipped ${label} up to ${positionText(from)}`
     // Said at once, because it also explains a refusal.
     feedback.note(`${consumer.name} has handled ${state}.`)
     if (from === undefined) for (const hint of aggregateHints(aggregate)) feedback.note(hint)
-    checkDirection(from, to, isBack)
-    return { ...(await check({ consumer, from }, feedback)), consumer, aggregate, from, to, isBack }
+    if (times.restartedAt !== undefined)
+      feedback.note('It has stopped there, because the versions have started again.')
+    checkDirection(from, to, isBack, times)
+    const found = { consumer, from, times }
+    return { ...(await check(found, feedback)), ...found, aggregate, to, isBack }
   }
 
   const write = async (move: Move, feedback: Feedback): Promise<void> => {
     const {
       consumer: { name, inbox },
       from,
+      times: { restartedAt },
     } = move
     // Events can arrive while the user thinks, and a held or an `old` one does not move the position.
     if (options.yes !== true) await check(move, feedback)
@@ -72,7 +79,10 @@ export function skip(
     const { aggregateType, aggregateId } = aggregate
     const record = { ...by, consumer: name, aggregateType, aggregateId, from: from ?? null, to, isBack }
     const store = new InboxStore(clients.documents, name, inbox)
-    const position = { ...store.moveTo(positionBefore(to), aggregate, from, now), TableName: inbox.tableName }
+    // The times of the passed events are unknown, but they have all occurred by now.
+    const notes = { movedAt: now, occurredAt: now, restartedAt: isBack ? undefined : restartedAt }
+    const put = store.moveTo(positionBefore(to), aggregate, { highest: from, restartedAt }, notes)
+    const position = { ...put, TableName: inbox.tableName }
     await clients.documents.send(
       new TransactWriteCommand({
         TransactItems: [{ Put: position }, { Put: putSkipRecord(outbox, record) }],

@@ -1,6 +1,7 @@
 // An event's place in its aggregate's history, as the commands read, compare and print it.
 
 import type { Place, Position } from '../../../../lib/consumer/message/order.js'
+import { MAX_SKEW_MS } from '../../../../lib/consumer/message/restart.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
 
 /** This is more lenient than a consumer, because a row or a dead letter may be broken. */
@@ -40,7 +41,7 @@ export function compareTimes(a: Timed, b: Timed): number {
 }
 
 /** Writers' clocks differ, and an event is created before it is committed. So times and versions can disagree a little. */
-const MAX_SKEW = { milliseconds: 5_000, versions: 10 } as const
+const MAX_SKEW = { milliseconds: MAX_SKEW_MS, versions: 10 } as const
 
 /**
  * Sorts events by version. Those without one keep their place in time. If the versions started again, the earlier

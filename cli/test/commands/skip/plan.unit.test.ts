@@ -59,6 +59,14 @@ it.each([
   expect(() => checkDirection(from, { version, index: 0 }, isBack)).toThrow(message)
 })
 
+it('lets only `--back` continue a stopped aggregate just where it is', () => {
+  const move = (version: number, isBack: boolean) => () =>
+    checkDirection(afterVersion1, { version, index: 0 }, isBack, { restartedAt: 1 })
+  expect(move(2, true)).not.toThrow()
+  expect(move(2, false)).toThrow(/add --back/)
+  expect(move(3, true)).toThrow(/leave out --back/)
+})
+
 describe('planForward', () => {
   it.each([
     ['for an aggregate that the consumer has never seen', unstarted('', 5), /never seen.*Check the type/],
@@ -151,5 +159,48 @@ describe('planBack', () => {
     ['before the restarted versions have an event, with --force', situation(9, '9:handled', 1, true)],
   ])('continues %s', (_, given) => {
     expect(planBack(given)).toEqual({ skipped: [], passed: [] })
+  })
+})
+
+describe('planBack for a stopped aggregate', () => {
+  /** The consumer has passed the events before the first bar, and has stopped at the event after the last one. */
+  function stopped(from: number, events: string, to: number, force = false) {
+    const countIn = (text: string): number => text.split(/[ |]/).filter(Boolean).length
+    const times = {
+      occurredAt: (countIn(events.slice(0, events.indexOf('|'))) - 1) * 1_000,
+      restartedAt: countIn(events.slice(0, events.lastIndexOf('|'))) * 1_000,
+    }
+    return { ...situation(from, events.replaceAll('|', ''), to, force), times }
+  }
+
+  it.each([
+    ['with new events beyond the position', stopped(2, '2:handled | 1:failed 2:failed 3:failed 4:held', 1)],
+    ['although the earlier events have left the outbox', stopped(2, '| 1:failed 2:failed 3:failed', 1)],
+    ['although its last event had no handler', stopped(3, '2:handled 3:row | 1:failed', 1)],
+    ['with a new event that has not arrived yet', stopped(2, '2:handled | 1:row | 2:failed', 1)],
+    ['after the new events that have run as `old`', stopped(5, '5:handled | 1:row 2:handled | 3:failed', 3)],
+    ['where it is, after a rollback', stopped(2, '2:handled | 1:handled 2:handled 3:failed', 3)],
+    ['where it is, after the event was dropped', stopped(2, '2:handled | 2:dropped', 3)],
+    ['where it is, if the event after that is missing', stopped(2, '2:handled | 2:dropped 4:failed', 3)],
+    ['past a new event, with --force', stopped(2, '2:handled | 1:failed 3:failed', 3, true)],
+  ])('continues %s', (_, given) => {
+    expect(planBack(given)).toEqual({ skipped: [], passed: [] })
+  })
+
+  it.each([
+    [
+      'past a new event',
+      stopped(2, '2:handled | 1:failed 2:failed', 2),
+      /1 is failed. Continue with --to 1\./,
+    ],
+    ['to an event that has run', stopped(2, '2:handled | 1:handled 2:handled', 1), /Continue with --to 3\./],
+    [
+      'while an earlier event is held, even with --force',
+      stopped(2, '2:handled | 4:held | 1:failed', 1, true),
+      /run with --to 4/,
+    ],
+    ['while an earlier event is dead', stopped(2, '1:failed 2:handled | 1:failed', 1), /Redrive or drop/],
+  ])('refuses to move %s', (_, given, message) => {
+    expect(() => planBack(given)).toThrow(message)
   })
 })
