@@ -131,18 +131,24 @@ describe.each(LIBRARIES)('%s', (_, object) => {
       expect(await handlerGets(writer, { ...five, tip: 1 }, define(inCentsWithDate))).toEqual(withDate)
     })
 
-    it("needs `transforms: 'writer'` after `upcast`, and does not run again", async () => {
-      const gets = (schema: StandardSchemaV1) =>
-        handlerGetsOnlyWith('writer', inCents, five, define(schema, nextVersion))
-      expect(await gets(inCents)).toEqual({ total: 500, at: NOON })
-      expect(await gets(inCentsWithDate)).toEqual(withDate)
-    })
+    it.each<Options>([nextVersion, { ...nextVersion, transforms: 'writer' }])(
+      'does not run again after `upcast`: %#',
+      async (options) => {
+        expect(await handlerGets(inCents, five, define(inCents, options))).toEqual({ total: 500, at: NOON })
+        expect(await handlerGets(inCents, five, define(inCentsWithDate, options))).toEqual(withDate)
+      },
+    )
 
-    it("needs `transforms: 'writer'` after `upcast` has renamed its field, and does not run again", async () => {
+    it('does not run again after `upcast` has renamed its field', async () => {
       const writer = object({ sum: ['number', toCents] })
       const upcast = (data: unknown) => ({ total: (data as { sum: number }).sum, at: NOON })
       const consumer = define(inCentsWithDate, { version: 2, upcast })
-      expect(await handlerGetsOnlyWith('writer', writer, { sum: 5 }, consumer)).toEqual(withDate)
+      expect(await handlerGets(writer, { sum: 5 }, consumer)).toEqual(withDate)
+    })
+
+    it("needs `transforms: 'writer'` after `upcast` has changed its value, and does not run again", async () => {
+      const consumer = define(inCents, { version: 2, upcast: () => ({ total: 600, at: NOON }) })
+      expect(await handlerGetsOnlyWith('writer', inCents, five, consumer)).toEqual({ total: 600, at: NOON })
     })
 
     it('does not run again if a third run would change nothing', async () => {
@@ -274,6 +280,67 @@ describe("a consumer that builds on the writer's schema", () => {
       fee: 1999,
       at: new Date(NOON),
     })
+  })
+})
+
+describe.each<Options>([{}, { transforms: 'writer' }, nextVersion, { ...nextVersion, transforms: 'writer' }])(
+  "a field that the writer's schema has transformed: %j",
+  (options) => {
+    const consent = z.object({ agrees: z.unknown().transform((answer) => answer === 'yes') })
+    const priced = z.object({ total: z.number().transform(toCents) })
+    const REFUSED = { code: 'INVALID_EVENT', message: expect.stringContaining('`transforms') }
+
+    class Order {
+      readonly data: unknown
+      constructor(data: unknown) {
+        this.data = data
+      }
+    }
+
+    it('stays a yes, although a second run would make it a no', async () => {
+      const gets = (schema: StandardSchemaV1) =>
+        handlerGets(consent, { agrees: 'yes' }, define(schema, options))
+      expect(await gets(consent)).toEqual({ agrees: true })
+      expect(await gets(consent.extend({ note: z.string().default('') }))).toEqual({ agrees: true, note: '' })
+    })
+
+    it('fails the event if a random default hides whether the rest depends on that no', async () => {
+      const { agrees } = consent.shape
+      const id = z.string().default(() => crypto.randomUUID())
+      const renaming = { ...options, upcast: () => ({ consents: true }) }
+      const consumer = options.upcast
+        ? define(z.object({ consents: agrees, id }), renaming)
+        : define(z.object({ agrees, id }), options)
+      await expect(handlerGets(consent, { agrees: 'yes' }, consumer)).rejects.toMatchObject(REFUSED)
+    })
+
+    it.each<[string, StandardSchemaV1]>([
+      ['renames it', priced.transform(({ total }) => ({ sum: total }))],
+      ['wraps it', priced.transform((order) => ({ order }))],
+      ['wraps it in a class', priced.transform((order) => new Order(order))],
+      ['converts it to text', priced.transform(({ total }) => ({ total: String(total) }))],
+      ['converts it to a bigint', priced.transform(({ total }) => ({ total: BigInt(total) }))],
+    ])('fails the event if the consumer transforms it again, and %s', async (_, schema) => {
+      await expect(handlerGets(priced, { total: 5 }, define(schema, options))).rejects.toMatchObject(REFUSED)
+    })
+
+    it('may be left out', async () => {
+      expect(await handlerGets(priced, { total: 5 }, define(z.object({}), options))).toEqual({})
+    })
+  },
+)
+
+it("with `transforms: 'writer'`, a consumer may read the writer's value as another type", async () => {
+  const writer = z.object({
+    total: z.number().transform(toCents),
+    due: z.string().transform((day) => new Date(Date.parse(day) + 1000).toISOString()),
+  })
+  const consumer = define(z.object({ total: z.coerce.bigint(), due: z.coerce.date() }), {
+    transforms: 'writer',
+  })
+  expect(await handlerGets(writer, { total: 5, due: NOON }, consumer)).toEqual({
+    total: 500n,
+    due: new Date(Date.parse(NOON) + 1000),
   })
 })
 
