@@ -147,7 +147,6 @@ async function handle(...[event, tx]) {
   const post = (path, more) => fetch(urlOf(path), { method: 'POST', headers: { authorization: 'secret' }, ...more })
   const request = (path) => new Promise((done) =>
     https.request(urlOf(path), { method: 'POST' }, (answer) => answer.resume().on('end', done)).on('error', done).end('secret'))
-  if (CONSUMER === 'Returning') return { statusCode: 500 }
   switch (CONSUMER + host) {
     ${CASES.map(({ consumer, host, body }) => `case '${consumer}${host}': ${body}; break`).join('\n')}
     default: return pause(500) // keeps the function from freezing before an unawaited call starts
@@ -174,7 +173,7 @@ function synthesise(): string {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const { stack, outbox, table } = addGuideStack(app)
   outbox.grantReadWrite(pageFunction(stack, 'Writer', CODE))
-  for (const name of [...Object.keys(CONSUMERS), 'Returning']) {
+  for (const name of Object.keys(CONSUMERS)) {
     const effects = name === 'Inside' ? 'transaction' : 'outside'
     const handler = pageFunction(stack, `${name}Function`, CODE)
       .addEnvironment('CONSUMER', name)
@@ -260,17 +259,10 @@ it("the warnings stay out of the functions' logs and of `cloud.warnings()`", () 
 
 it('a warning that a function logs at each cold start is repeated once, unless the function disables it', () => {
   expect(cloud.logLines('Shop/Writer').filter((line) => line.includes('OutboxWarning'))).toHaveLength(2)
-  expect(warnings.filter(({ message }) => !/\.test |ReturningFunction/.test(message))).toEqual([
+  expect(warnings.filter(({ message }) => !message.includes('.test '))).toEqual([
     {
       code: 'HINT_KEY_FOR_TWO_TRANSACTIONS',
       message: expect.stringMatching(/^Function \S*Writer\S* logged: .*`idempotency`/),
     },
   ])
-})
-
-it('a handler that returns a failure gets one warning, and its events are not tried again', () => {
-  expect(warnings.filter(({ message }) => message.includes('ReturningFunction'))).toEqual([
-    { code: 'OUTBOX_IGNORED_RESULT', message: expect.stringContaining('Throw an error') },
-  ])
-  expect(logOf('Returning')).not.toMatch(/"(ERROR|WARN)"/)
 })

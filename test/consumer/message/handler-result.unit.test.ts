@@ -1,38 +1,56 @@
 import { EventEmitter } from 'node:events'
 import { PassThrough, Readable } from 'node:stream'
 import { runInNewContext } from 'node:vm'
-import { expect, it } from 'vitest'
-import { defineConsumer, withTurns } from '../../../lib/index.js'
+import { describe, expect, it } from 'vitest'
+import { errorText } from '../../../lib/consumer/message/error-text.js'
+import {
+  defineConsumer,
+  type Outbox,
+  PermanentError,
+  RetryLaterError,
+  withTurns,
+} from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { orderPaid, payment } from '../../support/events.js'
-import { emittedWarnings } from '../../support/output.js'
 
-const warnings = emittedWarnings()
-const billing = defineConsumer('Billing', { events: [orderPaid], effects: 'transaction' })
-const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
+const events = [orderPaid]
+const billing = defineConsumer('Billing', { events, effects: 'transaction' })
+const totals = defineConsumer('Totals', { events, effects: 'transaction', batch: { maxEvents: 10 } })
+const mail = defineConsumer('Mail', { events, effects: 'outside' })
+const search = defineConsumer('Search', { events, effects: 'repeatable' })
 
-it.each([
-  ['an event', billing, () => payment('o-2')],
-  ['an array of events', billing, async () => [payment('o-2')]],
-  ['an event and has no transaction', mail, async () => payment('o-2')],
-])('a handler that only returns %s gets a warning', async (_, definition, OrderPaid) => {
-  await recordConsumer(definition as typeof billing, { OrderPaid }).deliver(payment('o-1'))
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_UNPUBLISHED_EVENT: .*`OrderPaid`.*tx\.publish/)])
-})
+const Item = { pk: 'TOTAL', sk: 'TOTAL' }
+type Recorder = ReturnType<typeof recordConsumer>
 
-it('a handler may return an event that it has published, or the one that it got', async () => {
-  const [first, second] = [payment('o-2'), payment('o-3')]
-  await recordConsumer(billing, () => ({
-    OrderPaid: (event, tx) => {
-      tx.publish(first)
-      return [first, event]
-    },
-  })).deliver(payment('o-1'))
-  await recordConsumer(mail, (outbox) => ({
-    OrderPaid: () => outbox.transact((tx) => tx.publish(second)).then(() => second),
-  })).deliver(payment('o-1'))
-  expect(warnings()).toEqual([])
-})
+/** Each kind of handler, whose result comes from `run`. Those that have `tx` write an item first. */
+const HANDLERS: [string, boolean, (run: () => unknown) => Recorder][] = [
+  ["an 'outside' handler", false, (OrderPaid) => recordConsumer(mail, { OrderPaid })],
+  ["a 'repeatable' handler", false, (OrderPaid) => recordConsumer(search, { OrderPaid })],
+  [
+    'a handler in withTurns',
+    false,
+    (run) => recordConsumer(mail, { OrderPaid: withTurns((_, turn) => turn().then(run)) }),
+  ],
+  [
+    'a handler with tx',
+    true,
+    (run) => recordConsumer(billing, { OrderPaid: (_, tx) => tx.put({ Item }) ?? run() }),
+  ],
+  ['a batch handler', true, (run) => recordConsumer(totals, (_, tx) => tx.put({ Item }) ?? run())],
+]
+
+/** Delivers one event, and says what became of it. */
+async function fateIn({ deliver, retries, deadLetters, writes }: Recorder) {
+  const error = await deliver(payment('o-1')).then(() => undefined, errorText)
+  return {
+    error,
+    retries: retries.length,
+    dead: deadLetters.map(({ reason }) => reason),
+    writes: writes.length,
+  }
+}
+
+const nextTick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 /** Has the shape of an RxJS Observable. */
 class Observable {
@@ -54,32 +72,67 @@ async function* pages() {
 
 const refusal = new Error('Refused')
 
-const WORK: Record<string, () => unknown> = {
-  'a function': () => async () => undefined,
-  'an Observable': () => new Observable(),
-  'an Observable from an async function': async () => new Observable(),
-  'an Effect of version 3': () => effectValue(EFFECT),
-  'an Effect of version 4': () => effectValue({ '~effect/Effect': {} }),
-  'a generator': steps,
-  'an async generator': pages,
-  'an array of promises': () => [1, 2].map(async (number) => number),
-  'an array whose last element is an Observable': () => [undefined, 'sent', new Observable()],
-}
+const refused = async () => Promise.reject(refusal)
+const response = async (status: number) => new Response(null, { status })
 
-const FAILURES: Record<string, () => unknown> = {
-  'an error': () => refusal,
-  'an error that it has caught': () => Promise.reject(new TypeError('Failed')).catch((error) => error),
-  'an error from another realm': () => runInNewContext('new Error()'),
-  'an error that is an Effect too': () => Object.assign(new Error(), EFFECT, { pipe() {} }),
-  'a failed Exit': () => effectValue({ ...EFFECT, _tag: 'Failure', cause: {} }),
-  'an array with an error': () => [1, refusal],
-  'a rejection from allSettled': () => Promise.allSettled([1, Promise.reject(refusal)]),
-  'a rejection whose reason is text': () => Promise.allSettled([Promise.reject('Refused')]),
-  'one rejection': async () => (await Promise.allSettled([Promise.reject(refusal)]))[0],
-  'failed items': () => ({ batchItemFailures: [{ itemIdentifier: 'a' }] }),
-  'a statusCode of 500': () => ({ statusCode: 500 }),
-  'an HTTP response of 503': () => ({ statusCode: 503, headers: {}, body: '', isBase64Encoded: false }),
-}
+const RETRY = undefined
+const NOT_RUN = ['WorkNotRun', 'Await the work'] as const
+const NOT_PUBLISHED = ['EventNotPublished', '`tx.publish`'] as const
+const PARTLY = 'PartlyFailed'
+
+/** What the handler returns, the reason if its event is a dead letter at once, and a part of the logged error. */
+const FAILING: [string, () => unknown, string | undefined, string][] = [
+  ['an error', () => refusal, RETRY, 'Refused'],
+  ['an error that it has caught', () => refused().catch((error) => error), RETRY, 'Refused'],
+  ['an error from another realm', () => runInNewContext('new Error("Far")'), RETRY, 'Far'],
+  [
+    'an error that is an Effect too',
+    () => Object.assign(new Error('Tagged'), EFFECT, { pipe() {} }),
+    RETRY,
+    'Tagged',
+  ],
+  ['a RetryLaterError', () => new RetryLaterError('Throttled', { seconds: 60 }), RETRY, 'Throttled'],
+  ['a PermanentError', () => new PermanentError('AddressRejected'), 'AddressRejected', 'AddressRejected'],
+  ['a failed Exit', () => effectValue({ ...EFFECT, _tag: 'Failure', cause: {} }), RETRY, '`Exit`'],
+  ['a Response of 400', () => response(400), RETRY, 'ReturnedFailure: The handler returned a `Response`'],
+  ['a Response of 404', () => response(404), RETRY, 'If the event needs no retry, return nothing'],
+  ['a Response of 409', () => response(409), RETRY, 'status 409'],
+  ['a Response of 429', () => response(429), RETRY, 'status 429'],
+  ['a Response of 503', () => response(503), RETRY, 'status 503'],
+  ['a statusCode of 500', () => ({ statusCode: 500 }), RETRY, '`statusCode` 500'],
+  [
+    "an HTTP function's 503",
+    () => ({ statusCode: 503, headers: {}, body: '', isBase64Encoded: false }),
+    RETRY,
+    '503',
+  ],
+  ['failed items', () => ({ batchItemFailures: [{ itemIdentifier: 'a' }] }), RETRY, '`batchItemFailures`'],
+  ['one rejection', async () => (await Promise.allSettled([refused()]))[0], RETRY, 'Refused'],
+  ['a rejection whose reason is text', () => Promise.allSettled([Promise.reject('No')]), RETRY, 'No'],
+  ['promises that all reject', () => [refused(), nextTick().then(refused)], RETRY, 'Refused'],
+  ['promises of failed Responses', () => [response(503), response(429)], RETRY, 'status 503'],
+  ['a failure beside an empty list', () => [[], [refused()]], RETRY, 'Refused'],
+  ['promises of which one rejects late', () => [response(200), nextTick().then(refused)], PARTLY, 'Refused'],
+  [
+    'lists of promises of which one rejects',
+    () => [[nextTick()], [nextTick(), refused()]],
+    PARTLY,
+    'Refused',
+  ],
+  ['a list with an error', () => ['sent', refusal], PARTLY, 'Refused'],
+  ['allSettled with a rejection', () => Promise.allSettled([1, refused()]), PARTLY, 'Refused'],
+  ['allSettled with a failed Response', () => Promise.allSettled([200, 503].map(response)), PARTLY, '503'],
+  ['a function', () => async () => undefined, ...NOT_RUN],
+  ['an Observable', () => new Observable(), ...NOT_RUN],
+  ['an Observable from an async function', async () => new Observable(), ...NOT_RUN],
+  ['an Effect of version 3', () => effectValue(EFFECT), ...NOT_RUN],
+  ['an Effect of version 4', () => effectValue({ '~effect/Effect': {} }), ...NOT_RUN],
+  ['a generator', steps, ...NOT_RUN],
+  ['an async generator', pages, ...NOT_RUN],
+  ['a list whose last element is an Observable', () => [undefined, 'sent', new Observable()], ...NOT_RUN],
+  ['a new event', () => payment('o-2'), ...NOT_PUBLISHED],
+  ['a list of new events', async () => [payment('o-2')], ...NOT_PUBLISHED],
+]
 
 class Customer {
   statusCode = 500
@@ -99,6 +152,9 @@ function revokedProxy() {
   return proxy
 }
 
+const circle: unknown[] = []
+circle.push(circle)
+
 const ORDINARY: Record<string, unknown> = {
   nothing: undefined,
   null: null,
@@ -114,7 +170,10 @@ const ORDINARY: Record<string, unknown> = {
   'a web stream': new ReadableStream(),
   'an event emitter': new EventEmitter(),
   'a Response': new Response(),
-  'a Response with the status 503': new Response(null, { status: 503 }),
+  'a Response of 304': new Response(null, { status: 304 }),
+  'promises that resolve': [response(200), Promise.resolve()],
+  'an array with holes': new Array(2),
+  'an array that contains itself': circle,
   'a saved row with a statusCode of 503': { pk: 'CHECK#1', statusCode: 503, body: 'Down' },
   'an HTTP response of 200': { statusCode: 200, body: 'Sent' },
   'an HTTP response of 404': { statusCode: 404 },
@@ -139,38 +198,94 @@ const ORDINARY: Record<string, unknown> = {
   'an array with a revoked proxy': [revokedProxy()],
 }
 
-const WARNING_CASES = [
-  ...Object.entries(WORK).map(([title, run]) => [title, run, 'await its promise'] as const),
-  ...Object.entries(FAILURES).map(([title, run]) => [title, run, 'Throw an error'] as const),
-]
-
-it.each(WARNING_CASES)('a handler that returns %s gets a warning with the fix', async (_, OrderPaid, fix) => {
-  await recordConsumer(mail, { OrderPaid }).deliver(payment('o-1'))
-  expect(warnings()).toEqual([expect.stringMatching(`^OUTBOX_IGNORED_RESULT: .*\`OrderPaid\`.*${fix}`)])
-})
-
-it.each(Object.entries(ORDINARY))(
-  'a handler that returns %s succeeds without a warning',
-  async (_, result) => {
-    await recordConsumer(mail, { OrderPaid: () => result }).deliver(payment('o-1'))
-    expect(warnings()).toEqual([])
-  },
-)
-
-it('a handler in withTurns gets the warning', async () => {
-  const OrderPaid = withTurns((_, turn) => turn().then(() => refusal))
-  await recordConsumer(mail, { OrderPaid }).deliver(payment('o-1'))
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_IGNORED_RESULT: /)])
-})
-
-it('a batch handler gets the warning, and its transaction still commits', async () => {
-  const batch = { maxEvents: 10 }
-  const totals = defineConsumer('Totals', { events: [orderPaid], effects: 'transaction', batch })
-  const { deliver, writes } = recordConsumer(totals, (events, tx) => {
-    tx.put({ Item: { pk: 'TOTAL', sk: 'TOTAL' } })
-    return { batchItemFailures: events.map(({ eventId }) => ({ itemIdentifier: eventId })) }
+describe.each(HANDLERS)('%s', (_, hasTx, setUp) => {
+  it.each(FAILING)('fails its event if it returns %s', async (_, run, reason, logged) => {
+    // A failure discards what `tx` has written, so a retry repeats nothing.
+    const isRetried = reason === RETRY || (reason === PARTLY && hasTx)
+    expect(await fateIn(setUp(run))).toEqual({
+      error: expect.stringContaining(logged),
+      retries: isRetried ? 1 : 0,
+      dead: isRetried ? [] : [reason],
+      writes: 0,
+    })
   })
-  await deliver(payment('o-1'), payment('o-2'))
-  expect(warnings()).toEqual([expect.stringMatching(/^OUTBOX_IGNORED_RESULT: /)])
-  expect(writes).toMatchObject([{ Put: { Item: { pk: 'TOTAL', sk: 'TOTAL' } } }])
+
+  it.each(Object.entries(ORDINARY))('succeeds if it returns %s', async (_, result) => {
+    expect(await fateIn(setUp(() => result))).toEqual({ retries: 0, dead: [], writes: hasTx ? 1 : 0 })
+  })
+})
+
+describe('a returned list', () => {
+  it('is awaited before its writes commit', async () => {
+    const { deliver, writes } = recordConsumer(billing, {
+      OrderPaid: (_, tx) => ['a', 'b'].map((pk) => nextTick().then(() => tx.put({ Item: { ...Item, pk } }))),
+    })
+    await deliver(payment('o-1'))
+    expect(writes).toHaveLength(2)
+  })
+
+  it('is awaited to its end after a failure, and the error counts the failed calls', async () => {
+    let isSent = false
+    const send = () => nextTick().then(() => (isSent = true))
+    const { error } = await fateIn(recordConsumer(mail, { OrderPaid: () => [refused(), send(), refused()] }))
+    expect(isSent).toBe(true)
+    expect(error).toContain('2 of the 3 calls')
+  })
+})
+
+it("a batch handler's `batchItemFailures` fail only their own events", async () => {
+  const { deliver, retries, writes } = recordConsumer(totals, (run, tx) => {
+    for (const { aggregateId } of run) tx.put({ Item: { ...Item, pk: aggregateId } })
+    const failed = run.filter(({ aggregateId }) => aggregateId === 'bad')
+    return { batchItemFailures: failed.map(({ eventId }) => ({ itemIdentifier: eventId })) }
+  })
+  await expect(deliver(...['a', 'bad', 'c'].map((id) => payment(id)))).rejects.toThrow('`batchItemFailures`')
+  expect(retries).toHaveLength(1)
+  expect(writes).toMatchObject([{ Put: { Item: { pk: 'a' } } }, { Put: { Item: { pk: 'c' } } }])
+})
+
+describe('a returned event', () => {
+  const idempotency = { key: 'next:o-1', input: null }
+  const withOutbox = (run: (outbox: Outbox) => unknown) =>
+    recordConsumer(mail, (outbox) => ({ OrderPaid: () => run(outbox) }))
+
+  it('may be one that the handler got, or has published through its `tx`', async () => {
+    const next = payment('o-2')
+    const recorder = recordConsumer(billing, () => ({
+      OrderPaid: (event, tx) => tx.publish(next) ?? [next, event],
+    }))
+    await recorder.deliver(payment('o-1'))
+    expect(recorder.events).toHaveLength(1)
+  })
+
+  it("may be one whose item the handler has put into its own library's transaction", async () => {
+    const next = payment('o-2')
+    const recorder = withOutbox((outbox) =>
+      outbox
+        .batch()
+        .add(next)
+        .items()
+        .then(() => next),
+    )
+    expect(await fateIn(recorder)).toMatchObject({ error: undefined })
+  })
+
+  it('may be one that a `transact` has published, or has skipped as a repeat', async () => {
+    const recorder = withOutbox(async (outbox) => {
+      const next = payment('o-2')
+      await outbox.transact((tx) => tx.publish(next), { idempotency })
+      return next
+    })
+    await recorder.deliver(payment('o-1'), payment('o-1'))
+    expect(recorder.events).toHaveLength(1)
+  })
+
+  it('fails if the handler has only published another one, or has created it after a repeat', async () => {
+    const recorder = withOutbox(async (outbox) => {
+      await outbox.transact((tx) => tx.publish(payment('o-2')), { idempotency })
+      return payment('o-3')
+    })
+    await fateIn(recorder)
+    expect((await fateIn(recorder)).dead).toEqual(['EventNotPublished', 'EventNotPublished'])
+  })
 })
