@@ -12,7 +12,7 @@ const CONSUMER_QUEUE = /^Outbox\/[^/]+\/(Queue|UndeliveredQueue|DeadLetterQueue)
 /** Likewise, the same code creates the grants for every kind of subscriber. */
 const SUBSCRIBER = /^Outbox\/[^/]+\/(Fifo)?Subscriber(FromEarliest)?\//
 
-/** Matches the parts of a keeper: a consumer's own, wherever the consumer is, or the stack's in `DeadLetterKeeper`. */
+/** Matches the parts of a keeper: a consumer's own, wherever the consumer is, or a shared one in `DeadLetterKeeper`. */
 const KEEPER_PART = /^.+\/(Keeper(Role|ScheduleRole|Logs)?|DeadLetterBucket|DeadLetterQueue)(?=$|\/)/
 
 /** What a handler needs for `hold` and `retry`. The same code grants it to every handler. */

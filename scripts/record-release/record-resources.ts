@@ -36,8 +36,7 @@ export async function recordResources(): Promise<string> {
     .synth()
     .stacks.map(({ stackName, template }) => {
       const lines = Object.entries<Resource>(template.Resources)
-        // No message is ever sent to a placeholder.
-        .filter(([id, { Type }]) => STATEFUL.has(Type) && !id.includes('PlaceholderQueue'))
+        .filter(([, { Type }]) => STATEFUL.has(Type))
         .map(([id, resource]) => `      "${id}": ${JSON.stringify(resource)}`)
       return `    "${stackName}": {\n${lines.join(',\n')}\n    }`
     })

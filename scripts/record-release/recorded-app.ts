@@ -43,11 +43,10 @@ function addShop(stack: Stack): void {
   addConsumers(stack, outbox)
 }
 
-/** The compact layout, with a rate limit and with consumers in a second stack. */
+/** It has a rate limit, and consumers in a second stack. */
 function addProduction(stack: Stack, team: Stack): void {
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'orders',
-    compact: true,
     verify: { hourly: true },
     archive: true,
   })

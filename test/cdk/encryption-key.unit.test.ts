@@ -47,7 +47,7 @@ describe('`encryptionKey`', () => {
     ],
   ])('encrypts every %s, except queues for heartbeats and undeliverable events', (type, properties) => {
     const all = Object.keys(template.findResources(type)).filter(
-      (id) => !/EventBusDeadLetterQueue|UndeliveredQueue|HeartbeatQueue|PlaceholderQueue/.test(id),
+      (id) => !/EventBusDeadLetterQueue|UndeliveredQueue|HeartbeatQueue/.test(id),
     )
     expect(all.length).toBeGreaterThan(0)
     const encrypted = Object.keys(template.findResources(type, { Properties: Match.objectLike(properties) }))

@@ -53,7 +53,7 @@ describe('the default relay', () => {
           Destination: { 'Fn::GetAtt': [expect.stringMatching(/^OutboxRelayFailureQueue/), 'Arn'] },
         },
       },
-      MetricsConfig: { Metrics: ['EventCount'] },
+      MetricsConfig: { Metrics: [] },
       FilterCriteria: { Filters: [{ Pattern: expect.anything() }] },
     })
   })

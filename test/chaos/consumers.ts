@@ -104,7 +104,6 @@ export async function addChaosConsumer(
 
   const inbox = { table, keys: { partitionKey: 'pk' } }
   const isCompact = beginsCompact(name, seed) !== (shape.isSwitched === true)
-  // A compact consumer gets that from its outbox.
   const common = { id, handler, consumerName, inbox, retry, scope, ...(!isCompact && { compact: false }) }
   const definitions = isByAggregate ? BY_AGGREGATE : DEFINITIONS
   if (name === 'Hold') outbox.addConsumer(definitions.Hold, { ...common, hold })

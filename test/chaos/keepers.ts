@@ -2,7 +2,7 @@ import { GetScheduleCommand, SchedulerClient } from '@aws-sdk/client-scheduler'
 import type { LocalCloud } from 'serverless-outbox/local'
 import type { SharedKeeperInput } from '../../lib/environment.js'
 
-/** A function that keeps dead letters: one consumer's own, or the one that the compact consumers share. */
+/** A function that keeps dead letters: one consumer's own, or the one that the others share. */
 export interface Keeper {
   /** The function's construct path. */
   readonly path: string

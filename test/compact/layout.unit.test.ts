@@ -1,9 +1,10 @@
-import { App, CfnCondition, CfnResource, Duration, Fn, NestedStack, Stack } from 'aws-cdk-lib'
-import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
+import { App, Aspects, CfnCondition, CfnResource, Duration, Fn, NestedStack, Stack, Tags } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { Rule } from 'aws-cdk-lib/aws-events'
 import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
+import { ManagedPolicy, PermissionsBoundary } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { type DeadLetterQueue, Queue } from 'aws-cdk-lib/aws-sqs'
@@ -20,7 +21,7 @@ import { parseSubscribed } from '../../lib/subscribed-variable.js'
 import { CONSUMER_METRIC } from '../../lib/telemetry/names.js'
 import { alarmHistory } from '../support/cdk/alarm-history.js'
 import { handlerFunction, type UntypedProps } from '../support/cdk/consumer-stack.js'
-import { alarmsOf, descriptionText } from '../support/cdk/monitored-stack.js'
+import { alarmsOf } from '../support/cdk/monitored-stack.js'
 import { messageOf, override, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
 import { orderPaid } from '../support/events.js'
 
@@ -29,14 +30,13 @@ const definition = (name: string) => defineConsumer(name, { events: [orderPaid],
 const retentionPeriod = Duration.days(14)
 const env = { region: 'eu-west-1' }
 
-/** The stack `Shop` with a compact outbox. */
+/** The stack `Shop` with an outbox that notifies a topic. */
 function setUp(props: (stack: Stack) => TransactionalOutboxProps = () => ({}), app = new App()) {
   const stack = new Stack(app, 'Shop', { env })
   const topic = new Topic(stack, 'Pager')
   const given = props(stack)
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'orders',
-    compact: true,
     ...given,
     monitoring: given.monitoring === false ? false : { topic, ...given.monitoring },
   })
@@ -77,118 +77,65 @@ function ownQueue(stack: Stack, deadLetterQueue: DeadLetterQueue): UntypedProps 
   }
 }
 
-const FOUR = [
+const OF_CONSUMER = [
   'consumer-dead-letters',
   'consumer-undelivered',
   'consumer-stalled',
   'consumer-new-dead-letters',
+  'consumer-failing',
+  'consumer-crashing',
 ]
 
-describe('the size', () => {
+describe('the default stack', () => {
   const three = withConsumers(3)
 
-  it('is 15 resources for a further consumer, with four alarms and no function or schedule', () => {
-    const types = ours(three).flatMap(([id, { Type }]) => (id.startsWith('OutboxC2') ? Type : []))
-    expect(types).toHaveLength(15)
-    expect(types.filter((type) => /Lambda::Function|Scheduler|IAM::Role/.test(type))).toEqual([])
-    expect(alarmsIn(three, 'C2')).toEqual(FOUR)
-  })
-
-  it('is 92 resources for an outbox with three consumers, of which 21 are alarms', () => {
-    expect([ours(three).length, alarmsOf(three).size]).toEqual([92, 21])
+  it('has 64 resources with one consumer, and 98 with three, of which 27 are alarms', () => {
+    expect([ours(withConsumers(1)).length, ours(three).length, alarmsOf(three).size]).toEqual([64, 98, 27])
     expect(alarmsIn(three, 'DeadLetterKeeper')).toEqual(['keeper-failing'])
   })
 
-  it('lets 24 consumers and their functions fit in a stack, with all their alarms', () => {
-    const full = withConsumers(24)
-    expect(alarmsOf(full).size).toBe(8 + 1 + 24 * 4)
-    expect(keepersIn(full)).toEqual(['DeadLetterKeeper'])
+  it('gives a further consumer six alarms, and no function, role or schedule', () => {
+    const types = ours(three).flatMap(([id, { Type }]) => (id.startsWith('OutboxC2') ? Type : []))
+    expect(types.filter((type) => /Lambda::Function|Scheduler|IAM::Role/.test(type))).toEqual([])
+    expect(alarmsIn(three, 'C2')).toEqual(OF_CONSUMER)
   })
 
-  it('keeps every resource that holds an event as it is, so that a switch moves none', () => {
-    const holders = (template: Template) =>
-      ours(template).filter(
-        ([id, { Type }]) => /Queue$|Bucket$|Table$|Rule$/.test(Type) && !id.includes('Placeholder'),
-      )
-    expect(holders(three)).toEqual(holders(withConsumers(3, () => ({ compact: false }))))
-  })
-
-  it('is two more alarms for each consumer with the recommended set, so 22 fit in a stack', () => {
-    const template = withConsumers(3, () => ({ monitoring: { alarms: 'recommended' } }))
-    expect([ours(template).length, alarmsOf(template).size]).toEqual([98, 27])
-    const ids = Object.keys(template.toJSON()['Resources'])
+  it('has room for 22 consumers and their functions', () => {
+    const ids = Object.keys(three.toJSON()['Resources'])
     const each = ids.filter((id) => /^(Outbox)?C2/.test(id)).length
     expect(3 + Math.floor((500 - ids.length) / each)).toBe(22)
   })
 
-  it.each([undefined, 'recommended'] as const)(
-    'fails in a full stack instead of leaving out an alarm of a compact consumer, with `alarms: %s`',
-    (alarms) => {
-      const props = () => ({ monitoring: { alarms } })
-      const limit = Object.keys(withConsumers(1, props).toJSON()['Resources']).length - 3
-      const { add, template } = setUp(
-        props,
-        new App({ context: { '@aws-cdk/core:stackResourceLimit': limit } }),
-      )
-      add('C0')
-      expect(template).toThrow(/is greater than allowed maximum/)
-    },
-  )
-})
-
-describe('the prop', () => {
-  it("on a consumer wins over the outbox's, in both directions", () => {
-    const compact = setUp()
-    compact.add('Large', { compact: false })
-    expect(keepersIn(compact.template())).toEqual(['OutboxLargeKeeper'])
-    expect(alarmsIn(compact.template(), 'Large')).toEqual([
-      ...FOUR,
-      'consumer-failing',
-      'consumer-crashing',
-      'keeper-failing',
-    ])
-
-    const large = setUp(() => ({ compact: undefined }))
-    large.add('Small', { compact: true })
-    expect(keepersIn(large.template())).toEqual(['DeadLetterKeeper'])
-    expect(alarmsIn(large.template(), 'Small')).toEqual(FOUR)
-    expect(alarmsOf(large.template()).has('iterator-age')).toBe(true)
+  it("is the same with `compact: true` and `alarms: 'recommended'`", () => {
+    const explicit = withConsumers(3, () => ({ compact: true, monitoring: { alarms: 'recommended' } }))
+    expect(explicit.toJSON()).toEqual(three.toJSON())
   })
 
-  it("leaves all alarms to `alarms: 'all'`, which still share the keeper's", () => {
-    const template = withConsumers(2, () => ({ monitoring: { alarms: 'all' } }))
-    expect(alarmsIn(template, 'C1')).toEqual([...FOUR, 'consumer-failing', 'consumer-crashing'])
-    expect(alarmsIn(template, 'DeadLetterKeeper')).toEqual(['keeper-failing'])
-    expect(alarmsOf(template).has('iterator-age')).toBe(true)
+  it('differs from one with `compact: false` only in its keepers, so that a switch moves no event', () => {
+    const others = (template: Template) => ours(template).filter(([id]) => !id.includes('Keeper'))
+    const own = withConsumers(3, () => ({ compact: false }))
+    expect(keepersIn(own)).toEqual(['OutboxC0Keeper', 'OutboxC1Keeper', 'OutboxC2Keeper'])
+    expect(others(own)).toEqual(others(three))
   })
 
-  it("with `alarms: 'recommended'`, has the outbox's essential alarms and all of a consumer's", () => {
-    const [recommended, essential, all] = (['recommended', 'essential', 'all'] as const).map((alarms) =>
-      ours(withConsumers(1, () => ({ monitoring: { alarms } }))),
-    )
-    const isConsumers = ([id]: [string, unknown]) => id.startsWith('OutboxC0')
-    const isOutboxs = (entry: [string, unknown]) => !isConsumers(entry)
-    expect(recommended?.filter(isConsumers)).toEqual(all?.filter(isConsumers))
-    expect(recommended?.filter(isOutboxs)).toEqual(essential?.filter(isOutboxs))
-  })
-
-  it.each<[TransactionalOutboxProps, number]>([
-    [{}, 1],
-    [{ monitoring: { alarms: 'essential' } }, 0],
-    [{ monitoring: { alarms: 'recommended' } }, 0],
-    [{ compact: false }, 0],
-  ])('with %j, gives an app %i note about the recommended alarms', (props, count) => {
-    const { stack, add } = setUp(() => props)
-    for (const name of ['Books', 'Mail']) add(name)
-    const notes = Annotations.fromStack(stack).findInfo('*', Match.stringLikeRegexp("alarms: 'recommended'"))
-    expect(notes).toHaveLength(count)
-    expect(warningsOf(stack)).toEqual([])
-  })
-
-  it('also gives a monitoring of your own the essential alarms', () => {
+  it("gives a monitoring of your own the outbox's eight recommended alarms", () => {
     const { stack, outbox, template } = setUp(() => ({ monitoring: false }))
     new OutboxMonitoring(stack, 'Watch', { outbox })
     expect(alarmsOf(template()).size).toBe(8)
+  })
+})
+
+describe('`compact`', () => {
+  it("on a consumer wins over the outbox's, in both directions", () => {
+    const shared = setUp()
+    shared.add('Apart', { compact: false })
+    expect(keepersIn(shared.template())).toEqual(['OutboxApartKeeper'])
+    expect(alarmsIn(shared.template(), 'Apart')).toEqual([...OF_CONSUMER, 'keeper-failing'])
+
+    const apart = setUp(() => ({ compact: false }))
+    apart.add('Sharing', { compact: true })
+    expect(keepersIn(apart.template())).toEqual(['OutboxDeadLetterKeeper'])
+    expect(alarmsIn(apart.template(), 'Sharing')).toEqual(OF_CONSUMER)
   })
 
   it('must be true or false', () => {
@@ -209,16 +156,41 @@ describe('the shared keeper', () => {
     ]
     for (const [place, scope] of stacks.entries())
       for (const name of ['A', 'B']) add(`${name}${place}`, {}, scope)
-    expect(stacks.map((one) => keepersIn(Template.fromStack(one)))).toEqual(
-      Array(3).fill(['DeadLetterKeeper']),
-    )
+    expect(stacks.map((one) => keepersIn(Template.fromStack(one)))).toEqual([
+      ['OutboxDeadLetterKeeper'],
+      ['DeadLetterKeeper'],
+      ['DeadLetterKeeper'],
+    ])
+  })
+
+  it("gets the outbox's permissions boundary, tags and aspects", () => {
+    const { stack, outbox, add, template } = setUp()
+    add('Mail')
+    PermissionsBoundary.of(outbox).apply(ManagedPolicy.fromManagedPolicyName(stack, 'Boundary', 'boundary'))
+    Tags.of(outbox).add('team', 'orders')
+    Aspects.of(outbox).add({
+      visit: (node) => CfnResource.isCfnResource(node) && node.addMetadata('reviewed', true),
+    })
+    const role = {
+      Metadata: { reviewed: true },
+      Properties: { PermissionsBoundary: expect.anything(), Tags: [{ Key: 'team', Value: 'orders' }] },
+    }
+    const roles = Object.entries(template().findResources('AWS::IAM::Role'))
+    expect(roles.flatMap(([id, found]) => (id.includes('Keeper') ? found : []))).toMatchObject([role, role])
+  })
+
+  it("is the stack's for a consumer outside the outbox, which may then depend on the whole outbox", () => {
+    const { stack, outbox, add, template } = setUp()
+    add('Inside')
+    add('Outside', { scope: stack }).node.addDependency(outbox)
+    expect(keepersIn(template())).toEqual(['OutboxDeadLetterKeeper', 'DeadLetterKeeper'])
   })
 
   it('gets each consumer in its input, with the rule if that is enabled', () => {
     const { add, template } = setUp()
     add('First')
     override(add('Second').rule, 'State', 'DISABLED')
-    const { Target } = resource(template(), 'AWS::Scheduler::Schedule', 'DeadLetterKeeper').Properties
+    const { Target } = resource(template(), 'AWS::Scheduler::Schedule', 'OutboxDeadLetterKeeper').Properties
     expect(
       JSON.stringify(Target).match(/Outbox(First|Second)[A-Za-z]+?(Queue|Bucket)|Outbox\w+Rule/g),
     ).toEqual([
@@ -254,12 +226,13 @@ describe('the shared keeper', () => {
     add('First')
     add('Same')
     add('Secret', { encryptionKey: new Key(stack, 'Key') })
+    add('Near', { scope: stack })
     const handler = handlerFunction(stack)
     new OutboxConsumer(stack, 'Far', definition('Far'), {
       eventBus: outbox.eventBus,
       source: 'far',
       handler,
-      compact: true,
+      monitoring: false,
     })
     expect(
       warningsOf(stack)
@@ -282,7 +255,11 @@ describe('the shared keeper', () => {
         alarm.addAlarmAction(new SnsAction(topic))
     }
     for (const [place, topic] of [teams[0], teams[0], ...teams].entries()) watch(`C${place}`, topic as Topic)
-    const { AlarmActions } = resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties
+    const { AlarmActions } = resource(
+      template(),
+      'AWS::CloudWatch::Alarm',
+      'OutboxDeadLetterKeeper',
+    ).Properties
     expect(JSON.stringify(AlarmActions).match(/Pager|Team\d/g)).toEqual([
       'Pager',
       'Team0',
@@ -299,7 +276,11 @@ describe('the shared keeper', () => {
       const topic = Topic.fromTopicArn(stack, name, Fn.importValue('OnCall'))
       outbox.monitoring?.monitorConsumer(add(name)).keeperFailing?.addAlarmAction(new SnsAction(topic))
     }
-    const { AlarmActions } = resource(template(), 'AWS::CloudWatch::Alarm', 'DeadLetterKeeper').Properties
+    const { AlarmActions } = resource(
+      template(),
+      'AWS::CloudWatch::Alarm',
+      'OutboxDeadLetterKeeper',
+    ).Properties
     expect(JSON.stringify(AlarmActions).match(/Pager|OnCall/g)).toEqual(['Pager', 'OnCall'])
   })
 
@@ -310,7 +291,7 @@ describe('the shared keeper', () => {
     const { stack, add, template } = setUp()
     const condition = new CfnCondition(stack, 'IsProduction', { expression: Fn.conditionEquals('a', 'b') })
     for (const part of add('Mail').node.findAll()) if (CfnResource.isCfnResource(part)) set(part, condition)
-    expect(template).toThrow(/no condition on a compact consumer.*`compact: false`/)
+    expect(template).toThrow(/no condition on a consumer that shares a keeper.*`compact: false`/)
   })
 
   it("leaves the handled types to the consumer's function, even with its own queue or little room", () => {
@@ -343,62 +324,20 @@ describe('idle metrics', () => {
   })
 })
 
-describe('consumer-stalled', () => {
-  const alarmOf = (props: UntypedProps = {}) => {
-    const { add, template } = setUp()
-    add('Shipping', props)
-    return alarmsOf(template()).get('consumer-stalled')
-  }
-  const [usual, slow] = [alarmOf(), alarmOf({ retry: { backoffCap: Duration.hours(2) } })]
-  /** Other events succeed all the time. One is tried at this interval for ten hours. */
-  const tried = (alarm: typeof usual, every: number, report: (minute: number) => object) =>
-    alarmHistory(alarm, 900, (minute) => ({
-      NumberOfMessagesReceived: 10,
-      NumberOfMessagesDeleted: 10,
-      ...(minute >= 0 && minute <= 600 && minute % every === 0 && report(minute)),
-    }))
-  const failure = (minute: number) => ({ [CONSUMER_METRIC.retryAge]: minute * 60 })
-  const crash = () => ({ Errors: 1 })
-
-  it.each([
-    ['failing', 6, 15, usual, failure, 32],
-    ['crashing', 5, 15, usual, crash, 32],
-    ['failing', 6, 120, slow, failure, 122],
-    ['crashing', 5, 120, slow, crash, 2],
-  ])(
-    'reports an event that keeps %s with the value %i, and stays on between tries that are %i minutes apart',
-    (_what, value, every, alarm, report, within) => {
-      const history = tried(alarm, every, report)
-      expect(history.at(600)).toMatchObject({ state: 'ALARM', value })
-      expect(history.at(600).since).toBeLessThanOrEqual(within)
-      expect(history.at(900).state).toBe('OK')
-    },
-  )
-
-  it('with the recommended alarms, stays free for a disconnection while an event keeps failing', () => {
-    const { add, template } = setUp(() => ({ monitoring: { alarms: 'recommended' } }))
-    add('Shipping')
-    const alarms = alarmsOf(template())
-    const report = (minute: number) => ({
-      ...failure(minute),
-      ...(minute >= 300 && { ...crash(), [CONSUMER_METRIC.disconnected]: 1 }),
-    })
-    const states = ['failing', 'crashing', 'stalled'].map((name) => {
-      const { at } = tried(alarms.get(`consumer-${name}`), 5, report)
-      return `${name}: ${at(290).state}, ${at(360).state}`
-    })
-    expect(states).toEqual(['failing: ALARM, ALARM', 'crashing: OK, ALARM', 'stalled: OK, ALARM'])
+it('`consumer-stalled` reports a disabled rule while an event keeps failing and crashing', () => {
+  const { add, template } = setUp()
+  add('Shipping')
+  const alarms = alarmsOf(template())
+  // Other events succeed all the time. One is tried every five minutes, and the rule is disabled after five hours.
+  const metricsAt = (minute: number) => ({
+    NumberOfMessagesReceived: 10,
+    NumberOfMessagesDeleted: 10,
+    ...(minute >= 0 && minute % 5 === 0 && { [CONSUMER_METRIC.retryAge]: minute * 60 }),
+    ...(minute >= 300 && minute % 5 === 0 && { Errors: 1, [CONSUMER_METRIC.disconnected]: 1 }),
   })
-
-  it('ignores two crashes, and a failure that a retry cures', () => {
-    expect(
-      tried(usual, 5, (minute) => (minute < 10 ? { ...crash(), ...failure(minute) } : {})).isQuiet(),
-    ).toBe(true)
+  const states = ['failing', 'crashing', 'stalled'].map((name) => {
+    const { at } = alarmHistory(alarms.get(`consumer-${name}`), 360, metricsAt)
+    return `${name}: ${at(290).state}, ${at(360).state}`
   })
-
-  it('names each cause, and the log lines of a failing event', () => {
-    expect(descriptionText(usual?.AlarmDescription ?? '')).toMatch(
-      /The value says why: 1 = it makes no progress; .*5 = it keeps crashing; 6 = it keeps failing for an event, or has lost a write to a missing await\..*\$\.outcome = "failed"/,
-    )
-  })
+  expect(states).toEqual(['failing: ALARM, ALARM', 'crashing: OK, ALARM', 'stalled: OK, ALARM'])
 })

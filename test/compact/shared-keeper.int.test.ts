@@ -11,7 +11,7 @@ if (IS_LONG) vi.setConfig({ testTimeout: 1_800_000 })
 
 type Shop = Awaited<ReturnType<typeof setUpShop>>
 
-const KEEPER = 'Shop/DeadLetterKeeper/Keeper'
+const KEEPER = 'Shop/Outbox/DeadLetterKeeper/Keeper'
 
 /** Receives these events while `Mail` is paused, until SQS itself moves them to the dead-letter queue. */
 async function letSqsGiveUp({ cloud, sqs, publish }: Shop, count: number): Promise<string[]> {
@@ -61,7 +61,7 @@ it('keeps dead letters for 60 days, also those that SQS made, and each has one e
   await expectOneEffectEach(shop, names, ids)
 })
 
-it('switches to the compact layout and back, under traffic and with letters in the buckets', async () => {
+it('switches to a shared keeper and back, under traffic and with letters in the buckets', async () => {
   const names = ['Mail', 'Ledger'] as const
   const shop = await setUpShop(names, { compact: false })
   const ids: string[] = []
@@ -153,5 +153,5 @@ it('pages for a denied bucket, and for a new dead letter while an old one waits,
   })
   await cloud.clock.advance('190m')
   expect(await shop.paging()).toEqual([...waiting, 'DeadLetterKeeper keeper-failing'].sort())
-  expect((await shop.run('doctor')).out).toMatch(/Shop-DeadLetterKeeper-\w+-keeper-failing is firing/)
+  expect((await shop.run('doctor')).out).toMatch(/Shop-Outbox-DeadLetterKeeper-\w+-keeper-failing is firing/)
 })

@@ -43,5 +43,5 @@ it('reads past no more young letters for all its consumers than a keeper does fo
 })
 
 it.each([{}, null, { consumers: [] }])('fails for the event %j, and names the one to pass', async (event) => {
-  await expect(keepAll(event, async () => undefined)).rejects.toThrow(/input of its stack's KeeperSchedule/)
+  await expect(keepAll(event, async () => undefined)).rejects.toThrow(/input of its KeeperSchedule/)
 })

@@ -15,11 +15,11 @@ import { orderCancelled, orderPaid } from '../support/events.js'
 export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'the defaults': defaults,
   'everything on': everythingOn,
-  'a customer managed key': customerManagedKey,
+  'a customer managed key and own keepers': customerManagedKey,
   'a VPC': inVpc,
   'consumers of every kind': consumers,
   'a consumer with its own key': consumerWithKey,
-  'a compact outbox': compact,
+  'a shared keeper with a key and a VPC': sharedKeeper,
   'a TableV2 of the app': tableV2OfTheApp,
   'a Table of the app': tableOfTheApp,
   'an imported table and bus': importedTableAndBus,
@@ -64,6 +64,7 @@ function customerManagedKey(): Stack {
     archive: true,
     eventArchive: {},
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
+    compact: false,
   })
   addConsumers(stack, outbox)
   return stack
@@ -138,10 +139,9 @@ function consumerWithKey(): Stack {
   return stack
 }
 
-function compact(): Stack {
+function sharedKeeper(): Stack {
   const stack = new Stack(new App(), 'Shop', { env: { account: '111122223333', region: 'eu-west-1' } })
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
-    compact: true,
     vpc: importedVpc(stack),
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
   })

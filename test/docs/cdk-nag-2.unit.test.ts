@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { addProductionOutbox } from './production-outbox.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
-const OURS = /^\/Shop\/(Outbox|DeadLetterKeeper)\//
+const OURS = /^\/Shop\/Outbox\//
 
 /** The path of each error's resource, in the guide's stack with this code at its end. */
 function errorsWith(code: string): string[] {
@@ -19,7 +19,7 @@ function errorsWith(code: string): string[] {
 
 it("the sample for cdk-nag 2 suppresses the errors in the package's constructs, and none of the app's own", () => {
   const before = errorsWith('')
-  expect(before).toContain('/Shop/DeadLetterKeeper/KeeperRole/DefaultPolicy/Resource')
+  expect(before).toContain('/Shop/Outbox/DeadLetterKeeper/KeeperRole/DefaultPolicy/Resource')
   expect(errorsWith(sampleWith('docs/keys-and-networks.md', 'NagSuppressions'))).toEqual(
     before.filter((path) => !OURS.test(path)),
   )

@@ -8,10 +8,10 @@ const { cloud, assembly, must, verify, commit, effects } = await setUp({ isEncry
 const consumers: Deployed[] = []
 
 it.each([
-  { layout: 'usual', name: 'Mail', type: 'Sent', compact: false },
-  { layout: 'compact', name: 'Bill', type: 'Billed', compact: true },
+  { keeper: 'its own', name: 'Mail', type: 'Sent', compact: false },
+  { keeper: 'a shared', name: 'Bill', type: 'Billed', compact: true },
 ])(
-  'in the $layout layout, a new rule drops an event before its queues have policies, and only a replay sends it',
+  'with $keeper keeper, a new rule drops an event before its queues have policies, and only a replay sends it',
   async ({ name, type, compact }) => {
     const since = new Date(cloud.clock.now()).toISOString()
     const parts = ['Rule', 'UndeliveredQueuePolicy', 'QueuePolicy']

@@ -19,7 +19,12 @@ import {
 
 const sections = readRunbook()
 const template = setUpMonitoredStack(
-  (stack) => ({ archive: true, verify: { hourly: true }, encryptionKey: new Key(stack, 'Key') }),
+  (stack) => ({
+    archive: true,
+    verify: { hourly: true },
+    encryptionKey: new Key(stack, 'Key'),
+    monitoring: { alarms: 'all' },
+  }),
   { env: { region: 'eu-west-1' } },
 ).template()
 const resources: Readonly<Record<string, { readonly Type: string; readonly DeletionPolicy?: string }>> =

@@ -39,8 +39,8 @@ it("keepers report a disabled rule, in the key's stack and in another", async ()
       Name: cloud.physicalId(`${path}/Rule`).split('|')[1],
     })
   await cloud.clock.advance('16m')
-  for (const path of consumers)
-    expect(JSON.stringify(cloud.logLines(`${path}/Keeper`))).toMatch(
+  for (const home of ['Shop/Outbox', 'Warehouse'])
+    expect(JSON.stringify(cloud.logLines(`${home}/DeadLetterKeeper/Keeper`))).toMatch(
       new RegExp(`${CONSUMER_METRIC.disconnected}\\W+:1`),
     )
 })

@@ -41,7 +41,7 @@ const { cloud, events, documents, assembly, publish, must, cli, effects } = awai
     archive: true,
     isEncrypted: true,
     sweeper,
-    monitoring: { alarms: 'essential' },
+    monitoring: {},
     verify: { hourly: true },
   },
   CONSUMERS,

@@ -29,7 +29,7 @@ function setUp(props: Props, isApart = false) {
     const { PolicyDocument } = resource(
       Template.fromStack(scope),
       'AWS::IAM::Policy',
-      'MailKeeperRole',
+      'DeadLetterKeeperKeeperRole',
     ).Properties
     const all = (PolicyDocument as { Statement: object[] }).Statement.map((one) => JSON.stringify(one))
     return all.filter((text) => text.includes('kms:EncryptionContext'))

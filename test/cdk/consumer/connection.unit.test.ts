@@ -14,7 +14,11 @@ import { resource, setUpOutboxStack, variables } from '../../support/cdk/outbox-
 /** The logical ID of the rule that the keeper watches, and whether `doctor` expects one. It fails on a circle. */
 function expectations(stack: Stack): { watched?: string; isExpected: boolean } {
   const template = Template.fromStack(stack)
-  const arn = variables(template, 'OutboxShippingKeeper')[ENVIRONMENT.keeperRuleArn]
+  // A consumer's own keeper has the rule in its variables, and a shared one in its schedule's input.
+  const keeper = ['AWS::Lambda::Function', 'AWS::Scheduler::Schedule'].map((type) =>
+    template.findResources(type),
+  )
+  const [, arn] = JSON.stringify(keeper).split(ENVIRONMENT.keeperRuleArn)
   return {
     watched: /"(\w+)[0-9A-F]{8}"/.exec(arn ?? '')?.[1],
     isExpected: !(ENVIRONMENT.consumerExpectsNoRule in variables(template, 'Handler')),
@@ -28,7 +32,7 @@ describe("the construct's rule", () => {
     const { stack, template } = setUpConsumerStack()
     expect(expectations(stack)).toEqual({ watched: 'OutboxShippingRule', isExpected: true })
     expect(
-      JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'OutboxShippingKeeperRole')).match(
+      JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'OutboxDeadLetterKeeperKeeperRole')).match(
         /events:\w+/g,
       ),
     ).toEqual(['events:DescribeRule', 'events:ListTargetsByRule'])
@@ -66,7 +70,7 @@ describe("the construct's rule", () => {
 describe("the app's own rule", () => {
   type MakeRule = (stack: Stack, queue: Queue, eventBus: IEventBus) => IRule
 
-  function setUp(makeRule: MakeRule) {
+  function setUp(makeRule: MakeRule, compact?: boolean) {
     const { stack, outbox } = setUpOutboxStack({ source: 'orders' })
     const deadLetterQueue = {
       queue: new Queue(stack, 'Dead', { retentionPeriod: Duration.days(14) }),
@@ -76,8 +80,8 @@ describe("the app's own rule", () => {
     const handler = handlerFunction(stack)
     handler.addEventSource(new SqsEventSource(queue, { reportBatchItemFailures: true }))
     const rule = makeRule(stack, queue, outbox.eventBus)
-    const consumer = outbox.addConsumer(shipping, { handler, queue, rule })
-    return { stack, rule, consumer }
+    const consumer = outbox.addConsumer(shipping, { handler, queue, rule, compact })
+    return { stack, outbox, rule, consumer }
   }
 
   const own = (stack: Stack, queue: Queue, eventBus?: IEventBus, enabled = true): Rule =>
@@ -100,10 +104,14 @@ describe("the app's own rule", () => {
     expect(expectations(setUp(makeRule).stack)).toEqual({ watched, isExpected })
   })
 
-  it('is not watched if it waits for the consumer, which would be circular', () => {
-    const { stack, rule, consumer } = setUp(own)
-    rule.node.addDependency(consumer)
-    expect(expectations(stack)).toEqual({ watched: undefined, isExpected: true })
+  it.each([
+    ['the consumer, which has its own keeper', 'consumer', false, undefined],
+    ['the outbox, which has the shared keeper', 'outbox', true, undefined],
+    ['the consumer, which shares a keeper', 'consumer', true, 'Own'],
+  ] as const)('closes no cycle if it waits for %s', (_, awaited, compact, watched) => {
+    const setup = setUp(own, compact)
+    setup.rule.node.addDependency(setup[awaited])
+    expect(expectations(setup.stack)).toEqual({ watched, isExpected: true })
   })
 
   it('is not watched from another stack, which would need an export', () => {

@@ -47,7 +47,7 @@ it('the queue and the bucket enforce the limit even without the keeper', () => {
 })
 
 const s3Actions = (template: typeof forever) =>
-  JSON.stringify(resource(template, 'AWS::IAM::Policy', 'OutboxShippingKeeperRole'))
+  JSON.stringify(resource(template, 'AWS::IAM::Policy', 'OutboxDeadLetterKeeperKeeperRole'))
     .match(/s3:\w+/g)
     ?.sort()
 
@@ -56,8 +56,12 @@ it('the keeper cannot read objects, and can delete them only with a limit', () =
   expect(s3Actions(limited)).toEqual(['s3:DeleteObject', 's3:ListBucket', 's3:PutObject'])
 })
 
-it('the keeper reads every environment variable that the construct sets for it', () => {
-  const { POWERTOOLS_LOG_LEVEL: _, ...given } = variables(limited, 'OutboxShippingKeeper')
+it("a consumer's own keeper reads every environment variable that the construct sets for it", () => {
+  const own = setUpConsumerStack({
+    compact: false,
+    retry: { keepDeadLettersFor: Duration.days(5) },
+  }).template()
+  const { POWERTOOLS_LOG_LEVEL: _, ...given } = variables(own, 'OutboxShippingKeeper')
   expect(variablesRead(parseKeeperEnvironment, given).toSorted()).toEqual(
     [...Object.keys(given), ENVIRONMENT.keeperSubscriberArn].toSorted(),
   )
@@ -71,6 +75,6 @@ it("the keeper runs in the outbox's VPC, unless it is in another stack", () => {
   const networkOf = (scope: Stack, id: string) =>
     resource(Template.fromStack(scope), 'AWS::Lambda::Function', id).Properties['VpcConfig']
   const { SubnetIds } = networkOf(stack, 'OutboxSweeper') as { SubnetIds: unknown }
-  expect(networkOf(stack, 'MailKeeper')).toMatchObject({ SubnetIds })
-  expect(networkOf(other, 'MailKeeper')).toBeUndefined()
+  expect(networkOf(stack, 'DeadLetterKeeper')).toMatchObject({ SubnetIds })
+  expect(networkOf(other, 'DeadLetterKeeper')).toBeUndefined()
 })

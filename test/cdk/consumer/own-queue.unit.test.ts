@@ -58,7 +58,7 @@ describe('a consumer with an existing queue', () => {
       dead: { encryptionMasterKey: new Key(stack, 'DeadKey') },
     }))
     consumer?.grantOperate(handlerFunction(stack, 'Operator'))
-    for (const role of ['ConsumerKeeperRole', 'Operator'])
+    for (const role of ['DeadLetterKeeperKeeperRole', 'Operator'])
       expect(JSON.stringify(resource(template(), 'AWS::IAM::Policy', role))).toContain('DeadKey')
   })
 

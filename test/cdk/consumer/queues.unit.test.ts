@@ -172,13 +172,6 @@ describe('reading a dead letter never moves it', () => {
   })
 })
 
-it('SQS can move undelivered events, because an empty queue names their queue as its dead-letter queue', () => {
-  expect(queue(undefined, 'OutboxShippingPlaceholderQueue')).toMatchObject({
-    RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingUndeliveredQueue') },
-    RedriveAllowPolicy: { redrivePermission: 'denyAll' },
-  })
-})
-
 function deployedSettings({ stack, template: synthesise }: ConsumerStackSetup) {
   const template = synthesise()
   const queue = resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties

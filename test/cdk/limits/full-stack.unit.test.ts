@@ -10,11 +10,13 @@ import { orderPaid } from '../../support/events.js'
 const MAX_RESOURCES = 500
 const CONSUMERS = Array.from({ length: 12 }, (_, index) => `Reader${index}`)
 
-const IN_BOTH_LAYOUTS = [
+const OF_CONSUMER = [
   'consumer-dead-letters',
   'consumer-undelivered',
   'consumer-stalled',
   'consumer-new-dead-letters',
+  'consumer-failing',
+  'consumer-crashing',
 ]
 
 /** The consumers' stack, to which the app adds this many resources of its own. */
@@ -33,9 +35,9 @@ function setUp(compact: boolean, ownResources: number): Stack {
 }
 
 describe.each([
-  ['standard', false, [...IN_BOTH_LAYOUTS, 'consumer-failing', 'consumer-crashing', 'keeper-failing']],
-  ['compact', true, IN_BOTH_LAYOUTS],
-])('a stack in the %s layout', (_, compact, alarms) => {
+  ['a keeper for each consumer', false, [...OF_CONSUMER, 'keeper-failing']],
+  ['a shared keeper', true, OF_CONSUMER],
+])('a stack with %s', (_, compact, alarms) => {
   const ours = Template.fromStack(setUp(compact, 0)).toJSON()['Resources']
   const room = MAX_RESOURCES - Object.keys(ours).length
 

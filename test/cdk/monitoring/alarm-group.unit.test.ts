@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util'
 import { type App, CfnOutput, Duration, Lazy, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { AlarmRule, CompositeAlarm } from 'aws-cdk-lib/aws-cloudwatch'
@@ -23,33 +24,40 @@ const OF_CONSUMER = [
   'consumer-dead-letters',
   'consumer-undelivered',
   'consumer-stalled',
+  'consumer-new-dead-letters',
   'consumer-failing',
   'consumer-crashing',
   'keeper-failing',
 ]
-const ESSENTIAL = [...OF_OUTBOX, ...OF_CONSUMER]
+const RECOMMENDED = [...OF_OUTBOX, ...OF_CONSUMER]
 
 function setUp(props: MonitoringProps = {}) {
   const setup = setUpMonitoredStack((stack) => ({
-    monitoring: { alarms: 'essential', topic: new Topic(stack, 'Topic'), ...props },
+    monitoring: { topic: new Topic(stack, 'Topic'), ...props },
   }))
   return { ...setup, alarms: setup.outbox.monitoring?.alarms as OutboxAlarms }
 }
 
 const namesIn = (stack: Stack): string[] =>
   [...alarmsOf(Template.fromStack(stack)).keys()].map((name) => name.replace(/^.*[0-9A-F]{8}-/, ''))
-const extraIn = (stack: Stack): string[] => namesIn(stack).filter((name) => !ESSENTIAL.includes(name))
+const extraIn = (stack: Stack): string[] => namesIn(stack).filter((name) => !RECOMMENDED.includes(name))
 
-describe("`alarms: 'essential'`", () => {
-  it('leaves out 13 alarms, and changes no other resource', () => {
+describe('the default set of alarms', () => {
+  it('leaves out 12 alarms, and changes no other resource but the sweeper', () => {
     const { stack, template } = setUp()
-    expect(namesIn(stack)).toEqual(ESSENTIAL)
+    expect(namesIn(stack)).toEqual(RECOMMENDED)
     const small = template().toJSON()['Resources']
     const all = Object.entries<{ Type: string }>(setUp({ alarms: 'all' }).template().toJSON()['Resources'])
-    expect(Object.fromEntries(all.filter(([id]) => id in small))).toEqual(small)
+    const changed = all.filter(([id, resource]) => id in small && !isDeepStrictEqual(resource, small[id]))
+    // It reports a gauge's 0 only if an alarm reads that gauge.
+    expect(changed.map(([id]) => id)).toEqual([expect.stringMatching(/^OutboxSweeper[0-9A-F]{8}$/)])
     expect(all.filter(([id]) => !(id in small)).map(([, { Type }]) => Type)).toEqual(
-      Array(13).fill('AWS::CloudWatch::Alarm'),
+      Array(12).fill('AWS::CloudWatch::Alarm'),
     )
+  })
+
+  it("is what `alarms: 'recommended'` gives", () => {
+    expect(setUp({ alarms: 'recommended' }).template().toJSON()).toEqual(setUp().template().toJSON())
   })
 
   it('keeps the alarms of the archive, the bus, the check and a subscriber', () => {
@@ -60,7 +68,7 @@ describe("`alarms: 'essential'`", () => {
         customEventBus: true,
         migration: 'listen',
         encryptionKey: new Key(stack, 'Key'),
-        monitoring: { alarms: 'essential' },
+        monitoring: {},
       }),
       { env: { region: 'eu-west-1' } },
     )
@@ -82,23 +90,18 @@ describe("`alarms: 'essential'`", () => {
   })
 
   it('applies to a consumer that knows only a bus', () => {
-    expect(namesIn(setUpDefinedConsumer(shipping, { monitoring: { alarms: 'essential' } }).stack)).toEqual(
-      OF_CONSUMER,
-    )
+    expect(namesIn(setUpDefinedConsumer(shipping, { monitoring: {} }).stack)).toEqual(OF_CONSUMER)
   })
 
   it('keeps an alarm that the app reads by its name, with its topic and its place on the dashboard', () => {
-    const { stack, outbox, consumer, alarms, template } = setUp({ dashboard: true })
+    const { stack, alarms, template } = setUp({ dashboard: true })
     alarms.outage.addAlarmAction({ bind: () => ({ alarmActionArn: 'own' }) })
     new CfnOutput(stack, 'Outage', { value: alarms.outage.alarmArn })
-    const { consumerNewDeadLetters } = outbox.monitoring?.monitorConsumer(consumer) ?? {}
-    new CfnOutput(stack, 'Letters', { value: consumerNewDeadLetters?.alarmArn ?? '' })
 
-    expect(extraIn(stack)).toEqual(['outage', 'consumer-new-dead-letters'])
+    expect(extraIn(stack)).toEqual(['outage'])
     const topic = { Ref: expect.stringMatching(/^Topic/) }
     const made = alarmsOf(template())
     expect(made.get('outage')?.AlarmActions).toEqual([topic, 'own'])
-    expect(made.get('consumer-new-dead-letters')?.AlarmActions).toEqual([topic])
     expect(JSON.stringify(template().findResources('AWS::CloudWatch::Dashboard'))).toContain(
       'OutboxMonitoringOutage',
     )
@@ -125,8 +128,8 @@ describe("`alarms: 'essential'`", () => {
   })
 })
 
-it.each([['minimal'], [false], [['essential']]])('refuses `alarms: %j`', (alarms) => {
-  const error = "Expected `alarms` to be 'recommended', 'essential' or 'all', got "
+it.each([['essential'], [false], [['all']]])('refuses `alarms: %j`', (alarms) => {
+  const error = "Expected `alarms` to be 'all', or be left out for the recommended alarms, got "
   expect(() => setUp({ alarms } as never)).toThrow(error)
   expect(() => setUpDefinedConsumer(shipping, { monitoring: { alarms } })).toThrow(error)
 })

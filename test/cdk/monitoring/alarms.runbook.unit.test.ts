@@ -18,6 +18,7 @@ const alarms = alarmsOf(
       customEventBus: true,
       migration: 'listen',
       encryptionKey: new Key(stack, 'Key'),
+      monitoring: { alarms: 'all' },
     }),
     {
       env: { region: 'eu-west-1' },

@@ -10,7 +10,7 @@ import { alarmsOf, setUpMonitoredStack } from '../../support/cdk/monitored-stack
 import { resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const { outbox, consumer, template } = setUpMonitoredStack(
-  (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key') }),
+  (stack) => ({ archive: true, encryptionKey: new Key(stack, 'Key'), monitoring: { alarms: 'all' } }),
   { env: { region: 'eu-west-1' } },
 )
 
@@ -248,7 +248,7 @@ describe('the topic', () => {
 })
 
 describe('with a sweep every 30 minutes', () => {
-  const props = { sweeper: { interval: Duration.minutes(30) } }
+  const props = { sweeper: { interval: Duration.minutes(30) }, monitoring: { alarms: 'all' } } as const
   const rare = alarmsOf(setUpOutboxStack(props).template())
 
   it.each([
@@ -274,6 +274,7 @@ it('the props of `monitoring` set the thresholds', () => {
   const configured = alarmsOf(
     setUpOutboxStack({
       monitoring: {
+        alarms: 'all',
         oldestPendingAge: Duration.seconds(90),
         iteratorAge: Duration.seconds(20),
         handedOver: 0,

@@ -72,13 +72,13 @@ describe('the alarms of a standalone consumer', () => {
 })
 
 describe('`monitoring: false`', () => {
-  it('on a consumer creates no alarms, and warns', () => {
+  it('on a consumer creates no alarms, and no warning', () => {
     const { stack } = setUpDefinedConsumer(shipping, { monitoring: false })
     Template.fromStack(stack).resourceCountIs(ALARM, 0)
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/no alarm watches Shipping, so.*:noAlarms\]/)])
+    expect(warningsOf(stack)).toEqual([])
   })
 
-  it('on an outbox warns once, of the consumers that end up without alarms', () => {
+  it('on an outbox gives alarms only to the consumers that a monitoring of your own watches', () => {
     const { stack, outbox } = setUpOutboxStack({ monitoring: false })
     const consumers = [audit, shipping, ledger].map((definition) =>
       outbox.addConsumer(definition, { handler: handlerFunction(stack, definition.name) }),
@@ -86,6 +86,10 @@ describe('`monitoring: false`', () => {
     const monitoring = new OutboxMonitoring(stack, 'Monitoring', { outbox, topic: new Topic(stack, 'Topic') })
     for (const consumer of consumers.slice(0, 1)) monitoring.monitorConsumer(consumer)
 
-    expect(warningsOf(stack)).toEqual([expect.stringContaining('no alarm watches Shipping, Ledger, so')])
+    const stalled = Object.keys(Template.fromStack(stack).findResources(ALARM)).filter((id) =>
+      id.includes('ConsumerStalled'),
+    )
+    expect(stalled).toEqual([expect.stringMatching(/^OutboxAudit/)])
+    expect(warningsOf(stack)).toEqual([])
   })
 })

@@ -33,7 +33,7 @@ function widgetsOf(template: Template): readonly Widget[] {
 
 const { template, outbox, consumer } = setUpMonitoredStack(() => ({
   archive: true,
-  monitoring: { dashboard: true },
+  monitoring: { dashboard: true, alarms: 'all' },
 }))
 
 const widgets = widgetsOf(template())

@@ -10,6 +10,7 @@ it('the default thresholds follow `sweeper.interval` and `relay.maxRecordAge`', 
   const { template } = setUpOutboxStack({
     sweeper: { interval: Duration.minutes(10) },
     relay: { maxRecordAge: Duration.minutes(3) },
+    monitoring: { alarms: 'all' },
   })
   const alarms = alarmsOf(template())
   expect(alarms.get('oldest-pending-age')).toMatchObject({ Threshold: 20 * 60 })

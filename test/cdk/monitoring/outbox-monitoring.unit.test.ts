@@ -8,7 +8,7 @@ import { alarmsOf } from '../../support/cdk/monitored-stack.js'
 import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
 
 const ALARM = 'AWS::CloudWatch::Alarm'
-const OUTBOX_ALARMS = 20
+const OUTBOX_ALARMS = 8
 
 it('`monitoring: false` creates no alarms and no heartbeat rule', () => {
   const off = setUpOutboxStack({ monitoring: false })
@@ -29,19 +29,17 @@ describe('the alarms of a consumer', () => {
     const template = Template.fromStack(team)
     expect(
       Object.values(template.findResources(ALARM))
-        .map(({ Properties }) => Properties.AlarmName)
+        .map(({ Properties }) => Properties.AlarmName.replace(/-[0-9A-F]{8}-/, ' '))
         .sort(),
-    ).toEqual(
-      [
-        'consumer-crashing',
-        'consumer-dead-letters',
-        'consumer-failing',
-        'consumer-new-dead-letters',
-        'consumer-stalled',
-        'consumer-undelivered',
-        'keeper-failing',
-      ].map((name) => expect.stringMatching(`^Shipping-[0-9A-F]{8}-${name}$`)),
-    )
+    ).toEqual([
+      'Shipping consumer-crashing',
+      'Shipping consumer-dead-letters',
+      'Shipping consumer-failing',
+      'Shipping consumer-new-dead-letters',
+      'Shipping consumer-stalled',
+      'Shipping consumer-undelivered',
+      'Shipping-DeadLetterKeeper keeper-failing',
+    ])
     expect(shop.dependencies).toEqual([])
     expect(JSON.stringify([template.toJSON(), Template.fromStack(shop).toJSON()])).not.toContain(
       'Fn::ImportValue',

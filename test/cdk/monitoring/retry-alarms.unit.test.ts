@@ -20,7 +20,7 @@ it("one graph can show several consumers' crashes", () => {
 
 describe('keeper-failing', () => {
   const template = setUpConsumerStack().template()
-  const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxShippingAlarmsKeeperFailing')
+  const { Properties } = resource(template, 'AWS::CloudWatch::Alarm', 'OutboxDeadLetterKeeperKeeperFailing')
 
   /** The consumer is deployed in minute 0. An empty queue stops reporting six hours after its last use. */
   function statesAt(minutes: number[], { first = 0, last = 999, errors = 0, queueUntil = 999 }): string[] {

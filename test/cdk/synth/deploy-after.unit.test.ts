@@ -22,7 +22,8 @@ const ALARM = 'NoHeartbeat after SweepSchedule'
 
 it('a schedule starts once its first run can succeed and is counted, and the heartbeat alarm comes last', () => {
   const { stack } = setUpConsumerStack()
-  expect(waits(stack)).toEqual([RULE, POLICY, 'KeeperSchedule after KeeperScheduleRoleDefaultPolicy', ALARM])
+  const keeper = 'DeadLetterKeeperKeeperSchedule'
+  expect(waits(stack)).toEqual([RULE, POLICY, `${keeper} after ${keeper}RoleDefaultPolicy`, ALARM])
 })
 
 it('a nested stack has the same order', () => {

@@ -16,8 +16,8 @@ import type { Signs } from './checks.js'
 /** A command in a finding's advice that changes something. */
 const FIX = /`(?:npx )?outbox ((?:resume|recover|redrive)\b[^`]*)`/
 
-/** Values of `consumer-stalled`. Only a compact consumer has the last one. */
-const CAUSE = { stuck: 3, disconnected: 4, failing: 6 } as const
+/** Values of `consumer-stalled`. */
+const CAUSE = { stuck: 3, disconnected: 4 } as const
 
 /** The replays that `verify --resend` prints for earlier events, which it does not send itself. */
 export function printedReplays(printed: readonly string[]): string[] {
@@ -101,7 +101,7 @@ export class OnCall {
     if (section !== 'consumer-stalled') return
     if (value === CAUSE.disconnected) await this.#reconnect(consumer, consumerName)
     // For a stuck aggregate, the runbook first asks whether the missing event is failing.
-    else if (value === CAUSE.failing || value === CAUSE.stuck) this.#options.repairDependency(consumer)
+    else if (value === CAUSE.stuck) this.#options.repairDependency(consumer)
     else await this.#unblock(consumer)
   }
 

@@ -1,5 +1,6 @@
 import { DeleteCommand, PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { expect, it } from 'vitest'
+import { override } from '../../support/cdk/outbox-stack.js'
 import { RELAY, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { readRows, untilSettled } from '../../support/cloud/rows.js'
 import { thingHappened } from '../../support/events.js'
@@ -7,7 +8,9 @@ import { published, sumOfMetric } from '../calls.js'
 import { IN_COMMIT_ORDER } from '../set-up.js'
 
 it('updating or deleting a row or any other item does not invoke the relay or publish anything', async () => {
-  const setup = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER })
+  const setup = await setUpOutboxCloud(undefined, {}, { streams: IN_COMMIT_ORDER }, (_, { relayMapping }) =>
+    override(relayMapping, 'MetricsConfig.Metrics', ['EventCount']),
+  )
   const { cloud, outbox, documents, tableName: TableName, ledger } = setup
   const publish = async (aggregateId: string): Promise<string> => {
     const event = thingHappened.create({ aggregateId, data: { text: aggregateId } })

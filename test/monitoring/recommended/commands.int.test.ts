@@ -17,16 +17,13 @@ it('deployed stacks switch between the sets, and an alarm that is on stays on', 
 
   for (const [set, count] of [
     ['all', 27],
-    ['essential', 14],
+    [undefined, 15],
   ] as const) {
     await publish(`before-${set}`)
     await switchTo(set)
     await cloud.clock.advance('2m')
     expect((await alarms()).size).toBe(count)
-    expect(await paging()).toEqual([
-      'consumer-dead-letters',
-      ...(set === 'all' ? ['consumer-new-dead-letters'] : []),
-    ])
+    expect(await paging()).toEqual(['consumer-dead-letters', 'consumer-new-dead-letters'])
     expect(await firingSince()).toEqual(since)
     expect((await run('doctor --stack Shop')).out).toMatch(
       /Mail has 1 dead letter.* ok, 1 problem, 0 unknown/s,

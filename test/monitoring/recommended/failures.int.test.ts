@@ -1,13 +1,6 @@
-import { describe, expect, it } from 'vitest'
+import { expect, it } from 'vitest'
 import { readRunbook } from '../../support/docs/runbook.js'
-import {
-  COMPACT_FAILURES,
-  DECIDING_FAILURES,
-  DENIED_CALLS,
-  type Failure,
-  OTHER_FAILURES,
-  RARE_TRIES,
-} from './failures.js'
+import { DECIDING_FAILURES, DENIED_CALLS, OTHER_CONSUMERS, OTHER_FAILURES, RARE_TRIES } from './failures.js'
 import { setUpShop } from './set-up.js'
 
 const MINUTE = 60_000
@@ -20,23 +13,16 @@ it('each alarm of the runbook has a failure', () => {
   expect(ALL.flatMap(({ sections }) => sections).sort()).toEqual(alarms.map(({ heading }) => heading).sort())
 })
 
-// The outbox's own alarms are the same in both layouts, so the usual run needs only one.
-if (process.env['OUTBOX_LONG_TESTS'] === '1') {
-  describeFailures([...ALL, ...RARE_TRIES, ...COMPACT_FAILURES], { compact: true })
-  describeFailures(ALL, { compact: false })
-} else describeFailures([...DECIDING_FAILURES, ...DENIED_CALLS, ...RARE_TRIES], { compact: true })
+const FAILURES =
+  process.env['OUTBOX_LONG_TESTS'] === '1'
+    ? [...ALL, ...RARE_TRIES, ...OTHER_CONSUMERS]
+    : [...DECIDING_FAILURES, ...DENIED_CALLS, ...RARE_TRIES]
 
-function describeFailures(failures: readonly Failure[], { compact }: { readonly compact: boolean }): void {
-  describe(compact ? 'in the compact layout' : 'with only the essential alarms', () => {
-    for (const failure of failures) testFailure(failure, compact)
-  })
-}
-
-function testFailure(failure: Failure, compact: boolean): void {
-  const { pages, lasts, says } = { ...failure, ...(compact && failure.ifCompact) }
-  const [alarm, limit, value] = pages
+for (const failure of FAILURES) {
+  const { pages, lasts, says } = failure
+  const [alarm, limit] = pages
   it(`${alarm} pages when ${failure.what}`, async ({ annotate }) => {
-    const shop = await setUpShop({ ...failure, compact })
+    const shop = await setUpShop(failure)
     const { clock } = shop.cloud
     expect(await shop.paging()).not.toContain(alarm)
     const start = clock.now()
@@ -51,8 +37,7 @@ function testFailure(failure: Failure, compact: boolean): void {
     expect(paging).toContain(alarm)
     if (DECIDING_FAILURES.includes(failure)) expect(paging, 'no other alarm would do').toEqual([alarm])
     expect(minutesUntil(alarm)).toBeLessThanOrEqual(limit)
-    const { StateReason = '', StateTransitionedTimestamp } = alarms.get(alarm) ?? {}
-    if (value !== undefined) expect(Number(/([\d.]+)\]/.exec(StateReason)?.[1]), StateReason).toBe(value)
+    const { StateTransitionedTimestamp } = alarms.get(alarm) ?? {}
     await failure.beforeCommands?.(shop)
     for (const [command, text] of Object.entries(says ?? {}))
       expect((await shop.run(`${command} --stack Shop`)).out).toMatch(text)

@@ -1,4 +1,4 @@
-// A failure for each section of the runbook, and the essential alarm that must report it.
+// A failure for each section of the runbook, and the recommended alarm that must report it.
 
 import { Duration } from 'aws-cdk-lib'
 import { Key } from 'aws-cdk-lib/aws-kms'
@@ -34,12 +34,9 @@ export interface Failure extends ShopOptions {
   readonly sections: readonly string[]
   readonly what: string
   readonly cause: (shop: Shop) => Promise<unknown>
-  /** The value is that of `consumer-stalled`, which gives the cause. */
-  readonly pages: readonly [alarm: string, withinMinutes: number, value?: number]
+  readonly pages: readonly [alarm: string, withinMinutes: number]
   /** For how many minutes the alarm must then stay on without a break. */
   readonly lasts?: number
-  /** What differs in the compact layout. */
-  readonly ifCompact?: Partial<Pick<Failure, 'pages' | 'says'>>
   readonly beforeCommands?: (shop: Shop) => Promise<unknown>
   /** What each command must then say. */
   readonly says?: { readonly doctor: RegExp; readonly status?: RegExp }
@@ -49,9 +46,8 @@ export interface Failure extends ShopOptions {
 const RARE_SWEEPS = { sweeper: { interval: Duration.hours(1) } }
 const WITH_CONSUMER: ShopOptions = { consumer: 'added', props: () => RARE_SWEEPS }
 const LATE: Failure['pages'] = ['oldest-pending-age', 8]
-const [CRASHING, FAILING] = [5, 6]
 
-/** The choice of the essential alarms rests on these. */
+/** The choice of the recommended alarms rests on these. */
 export const DECIDING_FAILURES: readonly Failure[] = [
   {
     sections: ['oldest-pending-age'],
@@ -312,7 +308,6 @@ export const OTHER_FAILURES: readonly Failure[] = [
     what: 'a handler keeps throwing',
     cause: steps(publish('fails')),
     pages: ['consumer-failing', 35],
-    ifCompact: { pages: ['consumer-stalled', 35, FAILING] },
   },
   {
     ...WITH_CONSUMER,
@@ -320,7 +315,6 @@ export const OTHER_FAILURES: readonly Failure[] = [
     what: 'an event crashes its handler',
     cause: steps(publish('crashes')),
     pages: ['consumer-crashing', 45],
-    ifCompact: { pages: ['consumer-stalled', 45, CRASHING] },
   },
   {
     ...WITH_CONSUMER,
@@ -361,14 +355,14 @@ const WITH_RARE_TRIES: ShopOptions = {
   }),
 }
 
-/** Between two tries, nothing reports the failure. One alarm has to bridge that time for each of its causes. */
+/** Between two tries, nothing reports the failure. The alarm has to bridge that time. */
 export const RARE_TRIES: readonly Failure[] = [
   {
     ...WITH_RARE_TRIES,
     sections: [],
     what: 'a handler in a second stack throws at tries that are up to two hours apart',
     cause: steps(publish('fails')),
-    pages: ['consumer-stalled', 125, FAILING],
+    pages: ['consumer-failing', 125],
     lasts: 5 * 60,
   },
   {
@@ -376,13 +370,13 @@ export const RARE_TRIES: readonly Failure[] = [
     sections: [],
     what: 'a handler in a second stack crashes at tries that are up to two hours apart',
     cause: steps(publish('crashes')),
-    pages: ['consumer-stalled', 45, CRASHING],
+    pages: ['consumer-crashing', 4 * 60 + 5],
     lasts: 5 * 60,
   },
 ]
 
-/** Other kinds of compact consumer. */
-export const COMPACT_FAILURES: readonly Failure[] = [
+/** Other kinds of consumer. */
+export const OTHER_CONSUMERS: readonly Failure[] = [
   {
     ...IN_SECOND_STACK,
     sections: [],
@@ -403,7 +397,7 @@ export const COMPACT_FAILURES: readonly Failure[] = [
     sections: [],
     what: "a FIFO consumer's handler keeps throwing",
     cause: steps(publish('fails'), publish('fails')),
-    pages: ['consumer-stalled', 35, FAILING],
+    pages: ['consumer-failing', 35],
     lasts: 2 * 60,
   },
   {
@@ -412,7 +406,7 @@ export const COMPACT_FAILURES: readonly Failure[] = [
     sections: [],
     what: "an event crashes a FIFO consumer's handler",
     cause: steps(publish('crashes'), publish('crashes')),
-    pages: ['consumer-stalled', 45, CRASHING],
+    pages: ['consumer-crashing', 45],
     lasts: 2 * 60,
   },
 ]

@@ -42,8 +42,6 @@ export interface ShopOptions {
   /** Adds the consumer `Mail` to the outbox, or to a stack `Mailing` that knows only the bus. */
   readonly consumer?: 'added' | 'standalone'
   readonly consumerProps?: (stack: Stack) => Pick<DefinedConsumerProps, 'encryptionKey' | 'fifo' | 'retry'>
-  /** Sets `compact` in each stack, and leaves the choice of the alarms to it. */
-  readonly compact?: boolean
 }
 
 export type Shop = Awaited<ReturnType<typeof setUpShop>>
@@ -51,7 +49,7 @@ export type Shop = Awaited<ReturnType<typeof setUpShop>>
 function synthesise(
   folder: string,
   alarms: MonitoringProps['alarms'],
-  { props, consumer, consumerProps, compact }: ShopOptions,
+  { props, consumer, consumerProps }: ShopOptions,
 ): string {
   const app = new App({ outdir: join(folder, 'assembly'), context: { 'aws:cdk:enable-path-metadata': true } })
   const env = { region: 'us-east-1' }
@@ -66,7 +64,6 @@ function synthesise(
     })
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
-    compact,
     monitoring: monitoring(shop),
     ...props?.(shop),
   })
@@ -77,7 +74,6 @@ function synthesise(
       eventBus: outbox.eventBus,
       source: 'shop',
       handler: handler(own),
-      compact,
       monitoring: monitoring(own),
       ...consumerProps?.(own),
     })
@@ -85,18 +81,13 @@ function synthesise(
   return app.synth().directory
 }
 
-function keeperPath({ consumer, compact }: ShopOptions): string {
-  if (consumer === 'standalone') return `Mailing/${compact ? 'DeadLetterKeeper' : 'Mail'}/Keeper`
-  return `Shop/${compact ? 'DeadLetterKeeper' : 'Outbox/Mail'}/Keeper`
-}
-
-/** Deploys an outbox with the essential alarms and their default thresholds, for one test. */
+/** Deploys an outbox with the default alarms and thresholds, for one test. */
 export async function setUpShop(options: ShopOptions) {
-  const folder = await mkdtemp(join(tmpdir(), 'outbox-essential-'))
+  const folder = await mkdtemp(join(tmpdir(), 'outbox-recommended-'))
   if (options.consumer !== undefined)
     bundleFunction({ contents: HANDLER, resolveDir: import.meta.dirname }, join(folder, 'code'))
   const cloud = await startEnforcedCloud({
-    assembly: synthesise(folder, options.compact ? undefined : 'essential', options),
+    assembly: synthesise(folder, undefined, options),
     streams: { shards: 1, shuffle: false, delayedTransactions: 0 },
   })
   followCloudClock(cloud)
@@ -127,7 +118,7 @@ export async function setUpShop(options: ShopOptions) {
     queues,
     tableName,
     /** The construct path of the function that keeps the consumer's dead letters. */
-    keeper: keeperPath(options),
+    keeper: `${options.consumer === 'standalone' ? 'Mailing' : 'Shop/Outbox'}/DeadLetterKeeper/Keeper`,
     alarms,
     /** The alarms that are on, and notify the topic. */
     paging: async () =>

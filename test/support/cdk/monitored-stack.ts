@@ -44,7 +44,10 @@ export function alarmsOf(template: Template): ReadonlyMap<string, AlarmPropertie
     ({ Properties }): AlarmProperties => Properties,
   )
   return new Map(
-    alarms.map((alarm) => [alarm.AlarmName.replace(/^Shop-Outbox(-Shipping)?-[0-9A-F]{8}-/, ''), alarm]),
+    alarms.map((alarm) => [
+      alarm.AlarmName.replace(/^Shop-Outbox(-Shipping|-DeadLetterKeeper)?-[0-9A-F]{8}-/, ''),
+      alarm,
+    ]),
   )
 }
 
