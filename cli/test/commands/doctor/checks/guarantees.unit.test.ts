@@ -240,10 +240,7 @@ describe('other rules', () => {
 
   it.each<[string | Error, RegExp]>([
     [fn, /^warning old invokes audit directly: .*lost after Lambda's 3 tries.* → declare a consumer/],
-    [
-      arn('sqs', 'audit'),
-      /^warning old can send events to audit \(sqs\), which is not a consumer.* → .*queue, rule/,
-    ],
+    [arn('sqs', 'audit'), /^ok old can send events to audit \(sqs\), which is not a consumer[^→]+$/],
     [
       arn('logs', 'log-group:all'),
       /^ok old can send events to log-group:all \(logs\), which is not a consumer[^→]+$/,
