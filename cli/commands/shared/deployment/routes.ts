@@ -19,10 +19,12 @@ export interface ConsumerRoute extends ConsumerAddress {
   readonly patterns: readonly unknown[]
   /** Set to the consumer's stack if it has lost its route, and nothing proves that it is this outbox's. */
   readonly presumedInStack?: string
+  /** Set if its stack has put its route on a bus that does not get the outbox's events. */
+  readonly stray?: { readonly stack: string; readonly bus: string }
 }
 
 /** A rule, subscriber or stack that could not be read. */
-interface UnreadRoute {
+export interface UnreadRoute {
   /** The consumer's name if it is known, or else the subscriber's or the stack's. */
   readonly name: string
   /** The rule's name, or the subscriber's ARN. */

@@ -102,6 +102,7 @@ export async function readSubscriptions(
   const timeline = buildTimeline(
     stacks.histories.map((history) => restorePatterns(history, routes)),
     deployment.outbox,
+    live.routes.flatMap(({ stray }) => stray?.bus ?? []),
   )
   const deployed = listDeployedConsumers(timeline).filter((one) =>
     onlyStack === undefined
