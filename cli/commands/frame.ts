@@ -1,4 +1,5 @@
 import { systemClock } from '../../lib/util/clock.js'
+import { ignoreDenials } from './denied-reads.js'
 import { CliError, errorLine } from './errors.js'
 import { interruptible } from './interrupt.js'
 import type { Explanation, Feedback, Operation, Printer, Query, Report } from './operation.js'
@@ -83,7 +84,8 @@ async function runStep<Plan, Result>(
 }
 
 async function explanation<Found>(query: Query<Found>, found: Found, { json }: Flags): Promise<Explanation> {
-  return json === true || query.explain === undefined ? { hints: [] } : query.explain(found)
+  const { explain } = query
+  return json === true || explain === undefined ? { hints: [] } : ignoreDenials(() => explain(found))
 }
 
 function print(report: Report, flags: Flags, terminal: Terminal): ExitCode {

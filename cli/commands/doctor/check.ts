@@ -1,3 +1,4 @@
+import { noteDenial } from '../denied-reads.js'
 import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { inlineCommand } from '../printed-command.js'
@@ -75,8 +76,9 @@ export function undoManualChange({ stack }: Pick<OutboxResources, 'stack'>): str
   )
 }
 
-/** Says why a check could not run. */
+/** Says why a check of the app's own resources could not run, and notes a denial. */
 export function unanswered(error: unknown, options: OperateOptions): Answer {
+  noteDenial(error)
   if (!isDenied(error)) return unknown(errorLine(error, options))
   const key = deniedKey(error)
   if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)

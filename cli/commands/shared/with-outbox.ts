@@ -5,6 +5,7 @@ import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { rowKey } from '../../../lib/store/row.js'
 import type { AggregateName } from '../arguments.js'
+import { failAfterDenials } from '../denied-reads.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { withCommandTarget } from '../printed-command.js'
@@ -24,7 +25,7 @@ interface Needs {
 }
 
 /**
- * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1.
+ * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1. So does a noted denial.
  *
  * @param work receives the options with `--aggregate` resolved
  */
@@ -34,7 +35,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
   { usesKeys = true, withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
-  return withCommandTarget(options, async () => {
+  const run = async (): Promise<ExitCode> => {
     let close: (() => void) | undefined
     try {
       await warnOfIgnoredVariables(options, terminal)
@@ -66,7 +67,8 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
     } finally {
       close?.()
     }
-  })
+  }
+  return withCommandTarget(options, () => failAfterDenials(terminal, run))
 }
 
 /** Leaves out the account if neither the stack nor the credentials name it, because STS may be out of reach. */

@@ -9,7 +9,7 @@
 // - More messages left the queue than `createConsumer` reported (`soleReaderSince`). A broken release looks like this,
 //   so the check fails.
 
-import { isDenied } from '../errors.js'
+import { goOnIfDenied } from '../denied-reads.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
@@ -102,8 +102,8 @@ export class InboxUse {
     try {
       return (await this.#evidence.readQueueMetrics(span))[sign]
     } catch (error) {
-      if (isDenied(error)) return true
-      throw error
+      goOnIfDenied(error)
+      return true
     }
   }
 

@@ -69,7 +69,7 @@ const run = (stack: string, words: string) =>
 const SENTENCE =
   'The consumer Crm was deployed without `defineConsumer`, so move it to a definition while you still have serverless-outbox 0.16.0, as CHANGELOG.md describes'
 const OF_OTHER_APP =
-  'It belongs to another app, which has deployed it without `defineConsumer`. Until that app moves it to a definition, only the command of serverless-outbox 0.16.0 can read it'
+  'The consumer Crm belongs to another app, which has deployed it without `defineConsumer`. Until that app moves it to a definition, only the command of serverless-outbox 0.16.0 can read it'
 const STOPPED = { code: 1, out: '', error: `${SENTENCE}\n` }
 
 describe("a consumer in the outbox's app", () => {

@@ -8,6 +8,7 @@ import {
 } from '@aws-sdk/client-lambda'
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
+import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { isDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
@@ -32,6 +33,13 @@ export async function listMappings({ lambda }: Clients, filter: MappingFilter): 
   )
   for await (const { EventSourceMappings = [] } of pages) mappings.push(...EventSourceMappings)
   return mappings
+}
+
+/** Knows a relay by its filter, so the role need not be able to read the function. */
+export function isRelayMapping({ FilterCriteria }: Mapping): boolean {
+  const selectsNewRows = ({ Pattern = '' }): boolean =>
+    Pattern.includes(ATTRIBUTE.shard) && Pattern.includes(`"${OWNER.relay}#`)
+  return (FilterCriteria?.Filters ?? []).some(selectsNewRows)
 }
 
 /** Undefined if the mapping is gone. @throws the SDK's error */

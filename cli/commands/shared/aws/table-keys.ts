@@ -1,6 +1,7 @@
 import { DescribeTableCommand, type TableDescription } from '@aws-sdk/client-dynamodb'
 import { isNotFound } from '../../../../lib/errors.js'
-import { CliError, isDenied } from '../../errors.js'
+import { goOnIfDenied } from '../../denied-reads.js'
+import { CliError } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
@@ -13,7 +14,7 @@ export function tableKeyNames({ KeySchema = [] }: TableDescription): string[] {
 }
 
 /**
- * With wrong key names no row would match, and the outbox would look empty. Does nothing if the table is missing or
+ * With wrong key names no row would match, and the outbox would look empty. Goes on if the table is missing or
  * the role may not describe it.
  *
  * @throws CliError, the SDK's error
@@ -25,8 +26,8 @@ export async function assertTableKeys(
   const described = await dynamodb
     .send(new DescribeTableCommand({ TableName: tableName }))
     .catch((error: unknown) => {
-      if (isDenied(error) || isNotFound(error)) return undefined
-      throw error
+      if (!isNotFound(error)) goOnIfDenied(error)
+      return undefined
     })
   const [partitionKey, sortKey] = tableKeyNames(described?.Table ?? {})
   if (partitionKey === undefined || (partitionKey === keys.partitionKey && sortKey === keys.sortKey)) return

@@ -5,6 +5,7 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { CliError } from '../../errors.js'
 import { findOwningStack, isNoStack } from '../aws/stack-contents.js'
+import { noteStackDenials } from '../deployment/app-denials.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import type { Deployment } from '../deployment/deployment.js'
@@ -30,6 +31,11 @@ export interface LeftoverSearch extends HistoryOptions {
   readonly renamed?: Renamed
 }
 
+interface UnreadStack extends Unsearched {
+  /** Set if only its parent led to it. No grant covers a nested stack that has no consumer. */
+  readonly isNested?: true
+}
+
 export interface FoundLeftovers {
   /** In the order in which to recover them. They may be empty or deleted. */
   readonly leftovers: readonly Leftover[]
@@ -37,7 +43,7 @@ export interface FoundLeftovers {
   readonly inUse: ReadonlySet<string>
   readonly stacks: readonly string[]
   /** What could not be searched, such as `stack Shop`. */
-  readonly unread: readonly Unsearched[]
+  readonly unread: readonly UnreadStack[]
   /** Set if older events were not read. Milliseconds since the epoch. */
   readonly cutAt?: number
 }
@@ -102,15 +108,15 @@ async function readHistories(
   const { clients, outbox } = deployment
   if (outbox.stack === undefined) throw new CliError("Cannot find the stack's events. Use --stack <name>")
   const histories: StackHistory[] = []
-  const unread: Unsearched[] = []
+  const unread: UnreadStack[] = []
   const tried = new Set<string>()
-  const read = async (stack: string | undefined, isFormer = false): Promise<void> => {
+  const read = async (stack: string | undefined, isNested?: true): Promise<void> => {
     if (stack === undefined || tried.has(parseStackName(stack))) return
     tried.add(parseStackName(stack))
     const history = await deployment.history(stack, search).catch((error: unknown) => {
       // CloudFormation forgets a stack 90 days after its deletion.
-      if (!isFormer || !isNoStack(error))
-        unread.push({ place: `stack ${parseStackName(stack)}`, stack, error })
+      if (!isNested || !isNoStack(error))
+        unread.push({ place: `stack ${parseStackName(stack)}`, stack, error, isNested })
     })
     if (history === undefined) return
     histories.push(history)
@@ -130,5 +136,9 @@ async function readHistories(
       unread.push({ place: `the stack of ${name}`, error })
     }
   }
+  await noteStackDenials(
+    deployment,
+    unread.filter(({ isNested }) => !isNested),
+  )
   return { histories, unread }
 }
