@@ -5,7 +5,11 @@ import { deniedAction } from '../errors.js'
 import { type Consumer, stopIfNoDefinition } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
-import { explainUnsearched, findProvenConsumers } from '../shared/deployment/find-consumers.js'
+import {
+  explainUnsearched,
+  findProvenConsumers,
+  type NotSearched,
+} from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { findRemainingConsumers } from '../shared/deployment/remaining-consumers.js'
 import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
@@ -13,7 +17,7 @@ import { findUnlistedConsumers, withRowSources } from '../shared/deployment/row-
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { findConsumerStack } from './consumer-flags.js'
 import { type Context, whyFailed } from './erasure.js'
-import { type Gap, notChecked, type OtherCopy, type Remarks } from './finding.js'
+import type { Gap, OtherCopy, Remarks } from './finding.js'
 import { findOtherTargets } from './other-copies.js'
 
 export interface ConsumersToSearch extends Remarks {
@@ -25,6 +29,8 @@ export interface ConsumersToSearch extends Remarks {
   readonly remaining: FoundConsumers
   /** Why the consumers could not be listed. */
   readonly errors: readonly string[]
+  /** Where more consumers could be. */
+  readonly unsearched: readonly NotSearched[]
 }
 
 interface ConsumerGroup<Member = Target> extends FoundConsumers<FullRoute> {
@@ -66,10 +72,7 @@ export async function findConsumersToSearch(
   const copies: OtherCopy[] = []
   try {
     const known = await findProvenConsumers(deployment, options)
-    for (const failure of known.unsearched) {
-      const { place, why } = explainUnsearched(failure, options, 'consumer.grantErase')
-      gaps.push(notChecked(place, why))
-    }
+    const unsearched = known.unsearched.map((one) => explainUnsearched(one, options, 'consumer.grantErase'))
     const further = await findUnlistedConsumers(deployment, { sources, known }, options)
     const otherTargets = await findOtherTargets(context, widened, [...known.routes, ...further.routes])
     gaps.push(...otherTargets.gaps)
@@ -77,11 +80,19 @@ export async function findConsumersToSearch(
     const remaining = await findRemainingConsumers(deployment, known, further)
     const listed = await readGroup(context, deployment, await addOtherRules(deployment, known))
     const unlisted = await readGroup(context, widened, await addOtherRules(deployment, further))
-    return { listed, unlisted: await addStacks(deployment, unlisted), remaining, errors: [], gaps, copies }
+    return {
+      listed,
+      unlisted: await addStacks(deployment, unlisted),
+      remaining,
+      errors: [],
+      unsearched,
+      gaps,
+      copies,
+    }
   } catch (error) {
     stopIfNoDefinition(error)
     const errors = [whyFailed(error, context)]
-    return { listed: NOBODY, unlisted: NOBODY, remaining: NOBODY, errors, gaps, copies }
+    return { listed: NOBODY, unlisted: NOBODY, remaining: NOBODY, errors, unsearched: [], gaps, copies }
   }
 }
 

@@ -9,7 +9,7 @@ import type { Archive, ArchiveFinding } from './archive-places.js'
 import { type ConsumerFindings, searchConsumers } from './consumer-places.js'
 import { type ConsumersToSearch, findConsumersToSearch } from './consumers-to-search.js'
 import type { Context, Erasure } from './erasure.js'
-import { type Finding, type Gap, isShown, type OtherCopy, selectFindings } from './finding.js'
+import { type Finding, type Gap, isShown, type OtherCopy, selectFindings, uncheckedPlace } from './finding.js'
 import { type FormerPlaces, inspectFormerPlaces, judgeFormerPlace } from './former-places.js'
 import type { LetterSources, ReadLetters } from './letters-place.js'
 import { listOtherCopies, readDeployedCopies } from './other-copies.js'
@@ -88,7 +88,12 @@ async function planAggregate(
   const erasure = { ...context, aggregate, published: new Map(events.map((event) => [event.eventId, event])) }
   const deployed = await shared.readDeployed(listUnlistedSources(context, events))
   const { consumers } = deployed
-  const former = deployed.former.places.map((place) => judgeFormerPlace(erasure, place))
+  const former = [
+    ...deployed.former.places.map((place) => judgeFormerPlace(erasure, place)),
+    ...[...consumers.unsearched, ...deployed.former.unsearched].map(({ place, why }) =>
+      uncheckedPlace(aggregate, place, why),
+    ),
+  ]
   const { unlisted, listed, queues } = await searchConsumers(erasure, consumers, shared.readLetters, feedback)
 
   const found = [unlisted, table, notices, listed, archive, folders, queues, former].flat().filter(isShown)

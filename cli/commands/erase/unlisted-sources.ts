@@ -1,6 +1,6 @@
 // A consumer that takes none of the outbox's listed sources may be another service's. So such a consumer fails the erasure
-// only on evidence: the pattern takes one of the aggregate's events, or a dead letter is from this outbox. After a failure
-// the events stay, because the next run needs that evidence.
+// only if it cannot be read, or on evidence: the pattern takes one of the aggregate's events, or a dead letter is from this
+// outbox. After a failure the events stay, because the next run needs that evidence.
 
 import { parseSources } from '../../../lib/environment.js'
 import { eventIdWords, inlineCommand } from '../printed-command.js'
@@ -26,7 +26,9 @@ export async function searchUnlistedLetters(
   const finding = await searchLetters(erasure, target, read, judge)
   const { ours, doubts } = judge(finding.look?.survey.letters ?? [])
   const hadEvidence = earlier !== undefined && earlier.isOnlyChecked !== true
-  return hadEvidence || taken.length + ours.length + doubts.length > 0 ? finding : withoutEvidence(finding)
+  return finding.isUnread || hadEvidence || taken.length + ours.length + doubts.length > 0
+    ? finding
+    : withoutEvidence(finding)
 }
 
 /** Makes a finding harmless: what was not reached is only not checked, and nothing is erased in the place. */

@@ -2,6 +2,7 @@
 // dead-letter queue hides the messages for a while, which could fail another service's commands.
 
 import { mapConcurrently } from '../../../lib/util/collections.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { type ReadConsumer, readConsumers } from '../shared/consumers/consumer-status.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
@@ -24,6 +25,7 @@ export async function countUnsearched(
     const sources = (route && listPatternSources(route.patterns)) ?? null
     return { kind: 'notSearched', consumer: { ...status, stack, sources } }
   }
+  const read = await ignoreDenials(() => readConsumers(deployment, found, options))
   // One at a time, because CloudFormation throttles early.
-  return mapConcurrently(await readConsumers(deployment, found, options), describe, { concurrency: 1 })
+  return mapConcurrently(read, describe, { concurrency: 1 })
 }

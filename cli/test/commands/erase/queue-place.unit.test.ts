@@ -32,7 +32,10 @@ async function check({
   droppedBy = '',
   skippedFor = '',
   isDead = false,
-  hasHold = true,
+  hasInbox = true,
+  isBare = false,
+  readsQueue = true,
+  hasHold = hasInbox,
   reached = 0,
   readsRecords = true,
   readsPosition = true,
@@ -40,7 +43,10 @@ async function check({
   handlerAge = 0,
   options = {},
 }) {
-  const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], { inbox, hasHold })
+  const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], {
+    inbox: hasInbox ? inbox : undefined,
+    hasHold,
+  })
   sqs.on(GetQueueAttributesCommand).callsFake(() => ({
     Attributes: {
       ApproximateNumberOfMessages: `${clock.now() < START + countedAfter ? 0 : count}`,
@@ -53,6 +59,7 @@ async function check({
   table.on(BatchGetCommand).resolves({ Responses: { inbox: items } })
   table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
   const denial = Object.assign(new Error('denied'), { name: 'AccessDeniedException' })
+  if (!readsQueue) sqs.on(GetQueueAttributesCommand).rejects(denial)
   const Key = { pk: stored.pk }
   if (!readsPosition) {
     table.on(GetCommand, { Key }).rejects(denial)
@@ -65,13 +72,16 @@ async function check({
   const outboxDrop = { ...aggregate, consumer: droppedBy, eventId: 'e1' }
   const outboxSkip = { ...aggregate, consumer: skippedFor, from: null, to: { version: 3, index: 0 } }
   if (readsRecords) table.on(QueryCommand).resolves({ Items: [{ outboxDrop }, { outboxSkip }] })
-  else table.on(QueryCommand).rejects(new Error('denied'))
+  else table.on(QueryCommand).rejects(denial)
   const published = new Map<string, PublishedEvent>()
   const publish = (eventId: string, publishedAt: number) =>
     published.set(eventId, {
       eventId,
       type,
-      detail: { metadata: { eventId, eventIndex: 0, eventCount: 1 }, data: { cents: 5, city: 'Oslo' } },
+      detail: {
+        ...(isBare ? {} : { metadata: { eventId, eventIndex: 0, eventCount: 1 } }),
+        data: { cents: 5, city: 'Oslo' },
+      },
       position: { version: 2, index: 0, count: 1 },
       status: 'published',
       occurredAt: new Date(publishedAt).toISOString(),
@@ -149,9 +159,23 @@ it.each([
   expect((await check({ reached: 3, handlerAge: DAY, ...facts })).gaps).toHaveLength(gaps)
 })
 
-it('does not reach the queue if the role may not read the position, even with --undelivered', async () => {
-  const { gaps } = await check({ ...GO_AHEAD, effect: 'COMPLETED', readsPosition: false })
+it.each([
+  ['the position', { readsPosition: false }],
+  ['the drops and skips', { readsRecords: false }],
+  ['the queue of a consumer without an inbox', { readsQueue: false, hasInbox: false }],
+])('does not reach the queue if the role may not read %s, even with --undelivered', async (_, facts) => {
+  const { gaps } = await check({ ...GO_AHEAD, effect: 'COMPLETED', ...facts })
   expect(gaps).toEqual(['you lack permission: deploy `consumer.grantOperate(role)`'])
+})
+
+it.each([
+  ['its queue is empty', { count: 0 }],
+  ['it does not get the event', { type: 'Shipped' }],
+  ["the event is older than the queue's retention", { age: 16 * DAY }],
+  ['the event is older than the queue', { queueAge: HOUR / 2 }],
+])('has no doubt about a consumer without an inbox if %s', async (_, facts) => {
+  const found = await check({ hasInbox: false, ...facts })
+  expect(found).toMatchObject({ undelivered: [], gaps: [], notChecked: [], waited: 0 })
 })
 
 it('believes a count of 0 at once if every event is accounted for', async () => {
@@ -183,7 +207,9 @@ it.each([
 
 it.each([
   ['a consumer without order may have ignored', { hasHold: false }],
-  ['may have been skipped, because the skips cannot be read', { reached: 3, readsRecords: false }],
+  ['no inbox records', { hasInbox: false }],
+  ['no inbox records, and that is too new for the count of 0', { hasInbox: false, count: 0, age: 30_000 }],
+  ['has no metadata', { isBare: true }],
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
   ['a filter may have excluded', { filter: { cents: [{ numeric: ['>', 5.0000001] }] } }],
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],

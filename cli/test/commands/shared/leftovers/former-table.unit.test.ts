@@ -149,6 +149,10 @@ it('a role that may not scan it is in doubt for 35 days', async () => {
   expect(await look({ mayNot: 'scan', days: 35 })).toMatchObject({ result: 'ok', gaps: [] })
 })
 
-it('a role that may not look at it fails neither command', async () => {
-  expect(await look({ mayNot: 'describe' })).toMatchObject({ result: 'unknown', gaps: [], notChecked: 1 })
+it('is unknown to `doctor`, and not reached by `erase`, if the role may not look at it', async () => {
+  expect(await look({ mayNot: 'describe' })).toMatchObject({
+    result: 'unknown',
+    gaps: [expect.stringMatching(/you lack permission.*allow that action yourself/)],
+    notChecked: 0,
+  })
 })
