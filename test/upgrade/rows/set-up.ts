@@ -39,7 +39,11 @@ export async function setUpOutboxes(): Promise<OutboxesSetup> {
   const stack = new Stack(app, 'Shop')
   // The tests invoke the sweeper themselves.
   const sweeper = { interval: Duration.hours(1) }
-  const sorted = new TransactionalOutbox(stack, 'Sorted', { source: 'shop', sweeper })
+  const sorted = new TransactionalOutbox(stack, 'Sorted', {
+    source: 'shop',
+    sweeper,
+    ttlAttribute: 'expiresAt',
+  })
   const unsorted = new TransactionalOutbox(stack, 'Unsorted', {
     source: 'shop',
     sweeper,
