@@ -29,7 +29,15 @@ export function createQueueActions(
     async deadLetter({ received, invocation, current: receipt, about: { metadata } }, reason, missing) {
       // The copy must be withdrawn first. Otherwise it could run after an operator has dropped the dead letter.
       if (copies && metadata) await invocation.beforeResponse(() => copies.withdraw(metadata))
-      const attributes = deadLetterAttributes({ reason, missing, metadata, receipt, now: clock.now() })
+      const { record } = received
+      const attributes = deadLetterAttributes({
+        reason,
+        missing,
+        metadata,
+        receipt,
+        record,
+        now: clock.now(),
+      })
       await invocation.beforeResponse((signal) => queue.sendDeadLetter(received, attributes, signal))
     },
   }

@@ -51,7 +51,7 @@ export class ModelledInbox {
     return stored?.['obVersion'] === values?.[':version'] && (stored === undefined) === (values === undefined)
   }
 
-  /** The record of an outside effect is put, and then completed or deleted. */
+  /** The record of an outside effect is put as a lock, and then completed, unlocked or deleted. */
   #answerOnEffect(command: string, { Key, Item, ExpressionAttributeValues: values }: Request): object {
     const key = (Key ?? Item)?.['pk']?.S
     const stored = this.#effects.get(key)
@@ -62,13 +62,14 @@ export class ModelledInbox {
       return {}
     }
     const token = stored?.['obInProgressToken']?.S
-    const hasTimedOut = token !== undefined && Number(stored?.['obInProgressUntil']?.N) < Date.now()
-    const isAllowed =
-      Item === undefined ? token === values?.[':token']?.S : stored === undefined || hasTimedOut
+    const isUnlocked =
+      stored?.['obInboxStatus']?.S === 'INPROGRESS' && Number(stored['obInProgressUntil']?.N) < Date.now()
+    const takesLock = values?.[':begun'] !== undefined
+    const isAllowed = takesLock ? stored === undefined || isUnlocked : token === values?.[':token']?.S
     if (!isAllowed)
       throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: stored })
     if (Item === undefined) this.#effects.delete(key)
     else this.#effects.set(key, Item)
-    return {}
+    return takesLock ? { Attributes: stored } : {}
   }
 }
