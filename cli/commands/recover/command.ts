@@ -20,7 +20,10 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       'a former queue, bucket, inbox, table or source, as `outbox doctor` names it',
       tidy,
     )
-    .option('--include-old', "with --from, also send events that the consumer's inbox may have forgotten")
+    .option(
+      '--include-old',
+      "with --from, also send events that the consumer's inbox or provider may have forgotten",
+    )
     .option('--consumer-stack <name>', 'look for the consumer in this stack', stackArgument)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)
     .option('--scan', 'scan the table once, to find aggregates whose group ID is a hash')
