@@ -5,10 +5,11 @@ import { eventBridgeEvent } from '../../../lib/testing/index.js'
 import { chunk } from '../../../lib/util/collections.js'
 import { runCli } from '../../support/cli/run-cli.js'
 import { setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
+import { followCloudClock } from '../../support/time/follow-cloud.js'
 import { HISTORY_CONSUMERS } from '../history-consumers.js'
 import { happened, historyFunction } from '../set-up-cloud.js'
 
-it('a holding consumer drains a reversed backlog in one go, and `outbox skip` moves it over a gap and back', async () => {
+it('an ordered consumer drains a reversed backlog in one go, and `outbox skip` moves it over a gap, and back after a restart', async () => {
   const {
     cloud,
     queues,
@@ -34,13 +35,16 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
       }
     },
   )
+  followCloudClock(cloud)
   onTestFinished(() => void vi.unstubAllEnvs())
+  // They are created now, because a passed version that is newer than all others would stop the aggregate.
+  const events = Array.from({ length: 46 }, (_, version) => happened('a', version))
   async function send(versions: readonly number[]): Promise<void> {
     for (const part of chunk(versions, 10)) {
-      const Entries = part.map((aggregateVersion) => {
-        const event = happened('a', aggregateVersion)
-        return { Id: `${aggregateVersion}`, MessageBody: JSON.stringify(eventBridgeEvent(event)) }
-      })
+      const Entries = part.map((version) => ({
+        Id: `${version}`,
+        MessageBody: JSON.stringify(eventBridgeEvent(events[version])),
+      }))
       await queues.send(
         new SendMessageBatchCommand({ QueueUrl: cloud.physicalId('Shop/Outbox/Orders/Queue'), Entries }),
       )
@@ -95,17 +99,26 @@ it('a holding consumer drains a reversed backlog in one go, and `outbox skip` mo
   )
 
   await publish(46, 1, 2)
-  expect(cloud.logLines('Shop/Handler').filter((line) => line.includes('outbox skip --back'))).toHaveLength(3)
-  expect(await skip('--to 1 --back --yes')).toMatch(/^1 .*with --to 3/s)
-  expect(await skip('--to 3 --back --yes')).toMatch(/^0 .*Moved back/s)
-  await publish(4)
-  const printed = await run('history Thing/a', 'Operator')
-  expect(printed.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '4'])
-  expect(printed).toMatch(/The versions start again here.\n.* version 1 /)
-  expect(printed).toMatch(/Orders +waiting +The event is held, and waits for version 3\.\n/)
-  expect(printed).toMatch(
-    /on to version 44 at .*Skipper.*\n.*back to version 3 .*\nOrders has got as far as version 2\.\n$/,
-  )
+  expect(cloud.logLines('Shop/Handler').filter((line) => /outbox skip .* --back/.test(line))).toHaveLength(2)
+  // A move forward must not end the stop.
+  expect(await skip('--to 48 --force --yes')).toMatch(/^0 .*has stopped there.*Skipped version 47/s)
   await publish(3)
-  expect((await history()).slice(44)).toEqual(['46 next', '1 old', '2 old', '3 next', '4 next'])
+  expect((await history()).slice(44)).toEqual(['46 next'])
+  const dead = await run('history Thing/a', 'Operator')
+  expect(dead.match(/Orders +dead +VersionsStartedAgain/g)).toHaveLength(3)
+
+  expect(await skip('--to 2 --back --yes')).toMatch(/^1 .*Continue with --to 1\./s)
+  expect(await skip('--to 1 --back --yes')).toMatch(/^0 .*Moved back/s)
+  expect(await run('redrive --consumer Orders --all --yes')).toMatch(/^0 /)
+  await cloud.clock.advance('12s')
+  await publish(5)
+  const printed = await run('history Thing/a', 'Operator')
+  expect(printed.match(/(?<= {2}version )\d+/g)).toEqual(['46', '1', '2', '3', '5'])
+  expect(printed).toMatch(/The versions start again here.\n.* version 1 /)
+  expect(printed).toMatch(/Orders +waiting +The event is held, and waits for version 4\.\n/)
+  expect(printed).toMatch(
+    /on to version 44 at .*Skipper.*\n.*on to version 48 .*\n.*back to version 1 .*\nOrders has got as far as version 3\.\n$/,
+  )
+  await publish(4)
+  expect((await history()).slice(44)).toEqual([46, 1, 2, 3, 4, 5].map((version) => `${version} next`))
 })
