@@ -11,6 +11,7 @@ const append = (
   if (text === 'rejected') throw new PermanentError('AddressRejected')
   if (text === 'crashes') process.exit(1)
   tx.update({
+    TableName: process.env['OUTBOX_INBOX_TABLE_NAME'],
     Key: { pk: `HISTORY#${aggregateId}` },
     UpdateExpression: 'SET history = list_append(if_not_exists(history, :none), :one)',
     ExpressionAttributeValues: { ':none': [], ':one': [`${aggregateVersion} ${order}`] },

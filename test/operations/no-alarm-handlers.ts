@@ -1,7 +1,7 @@
 import { createConsumer, PermanentError } from 'serverless-outbox'
 import { audit, orderList, shipping } from './no-alarm-definitions.js'
 
-/** The order's ID says what goes wrong. No call has a `TableName`, so each goes to the inbox's table. */
+/** The order's ID says what goes wrong. No call has a `TableName`, and only `OrderList` has an `inbox.table`. */
 const createShipping = () =>
   createConsumer(shipping, {
     OrderPlaced: ({ aggregateId }, tx) => {

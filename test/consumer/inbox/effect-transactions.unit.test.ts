@@ -1,71 +1,95 @@
-import { BatchGetCommand, DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
-import { mockClient } from 'aws-sdk-client-mock'
-import { describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { createConsumer, defineConsumer } from '../../../lib/index.js'
+import { createConsumer, defineConsumer, Outbox, type Transaction } from '../../../lib/index.js'
+import { RECORDED_CONSUMER, RecordedTable } from '../../../lib/testing/recorded-table.js'
 import { orderPaid, payment } from '../../support/events.js'
-import { canceled, rawClient } from '../../support/mocked-outbox.js'
 import { capturedOutput } from '../../support/output.js'
 import { eventBatch } from '../set-up.js'
 
-const output = capturedOutput()
-const shipping = defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' })
-const named = (name: string, message = '') => Object.assign(new Error(message), { name })
-const denied = (table: string) =>
-  named(
-    'AccessDeniedException',
-    `not authorized on resource: arn:aws:dynamodb:eu-west-1:111122223333:table/${table} because`,
-  )
+capturedOutput()
+afterEach(() => vi.unstubAllEnvs())
 
-/** The log of a handler whose commit fails with this error. */
-async function logOf(error: Error, table: { TableName?: string } = {}): Promise<string> {
-  vi.stubEnv(ENVIRONMENT.inboxTableName, 'inbox')
-  const client = DynamoDBDocumentClient.from(rawClient())
-  mockClient(client)
-    .on(BatchGetCommand)
-    .resolves({ Responses: { inbox: [] } })
-    .on(TransactWriteCommand)
-    .rejects(error)
-  const onError = vi.fn()
-  const handler = createConsumer(
-    shipping,
-    { OrderPaid: (_, tx) => tx.put({ ...table, Item: { id: 'shipment' } }) },
-    { client, onError, reportBatchItemFailures: true },
-  )
-  await handler(eventBatch(payment('o-1')))
-  expect(onError.mock.calls[0]?.[0]).toBe(error)
-  return output()
+const Key = { pk: 'a', sk: 'b' }
+const put = (tx: Transaction): void => tx.put({ Item: Key })
+
+interface Deployment {
+  /** Who has connected the function, and whether the app has passed `inbox.table`. @default 'own table' */
+  readonly inbox?: 'own table' | 'inbox.table' | 'by hand'
+  /** The outbox's table. @default - the consumer has no outbox */
+  readonly outbox?: string
+  readonly batch?: { readonly maxEvents: number }
 }
 
-describe('a write without `TableName`', () => {
-  it.each([
-    ['a denial', denied('inbox')],
-    [
-      'a key that does not fit',
-      named('ValidationException', 'The provided key element does not match the schema'),
-    ],
-    [
-      'a cancellation for a key',
-      canceled('None', { Code: 'ValidationError', Message: 'Missing the key pk in the item' }),
-    ],
-  ])('is named as the cause of %s', async (_, error) => {
-    expect(await logOf(error)).toMatch(/action 0.*`TableName`.*`inbox.table`.*"eventType":"OrderPaid"/)
+/** Handles one event with an inbox in the table `inbox`. Returns the tables that it has written, and its error. */
+async function handle(
+  work: (tx: Transaction) => unknown,
+  { inbox = 'own table', outbox, batch }: Deployment = {},
+) {
+  vi.stubEnv(ENVIRONMENT.inboxTableName, 'inbox')
+  vi.stubEnv(ENVIRONMENT.inboxEffects, 'transaction')
+  vi.stubEnv(ENVIRONMENT.consumerDefinition, inbox === 'by hand' ? undefined : RECORDED_CONSUMER)
+  vi.stubEnv(ENVIRONMENT.inboxIsShared, inbox === 'inbox.table' ? 'true' : undefined)
+  const keys = { partitionKey: 'pk', sortKey: 'sk' }
+  const { client, writes } = new RecordedTable({
+    tableName: 'inbox',
+    keys,
+    marshallOptions: {},
+    hasInbox: true,
+  })
+  const handler = (_event: unknown, tx: Transaction) => work(tx)
+  const onError = vi.fn()
+  await createConsumer(
+    defineConsumer(RECORDED_CONSUMER, { events: [orderPaid], effects: 'transaction', batch }),
+    batch ? handler : { OrderPaid: handler },
+    { client, onError, outbox: outbox && new Outbox({ tableName: outbox, source: 'shop', client }) },
+  )(eventBatch(payment('o-1')))
+  return { tables: writes.map(({ Put }) => Put.TableName), error: onError.mock.calls[0]?.[0] }
+}
+
+const refusal = (message: RegExp) => ({
+  tables: [],
+  error: expect.objectContaining({ code: 'INVALID_CONFIGURATION', message: expect.stringMatching(message) }),
+})
+const ONLY_INBOX = /to have a `TableName`.*holds only its inbox.*`inbox.table` only before the first event/
+
+describe('a call without `TableName`', () => {
+  it.each<[string, (tx: Transaction) => unknown]>([
+    ['get', (tx) => tx.get({ Key })],
+    ['put', put],
+    ['update', (tx) => tx.update({ Key, UpdateExpression: 'REMOVE a' })],
+    ['delete', (tx) => tx.delete({ Key })],
+    ['check', (tx) => tx.check({ Key, ConditionExpression: 'attribute_exists(pk)' })],
+    ['a read whose error is caught', (tx) => tx.get({ Key }).catch(() => undefined)],
+  ])("fails its event if the consumer has only the inbox's own table: %s", async (_, work) => {
+    expect(await handle(work)).toEqual(refusal(ONLY_INBOX))
   })
 
-  it.each([
-    ['a denial for another table', denied('inbox-2')],
-    ['a wrong expression', named('ValidationException', 'Attribute name is a reserved keyword')],
-    ['an outage', named('InternalServerError')],
-  ])('is not blamed for %s', async (_, error) => {
-    expect(await logOf(error)).not.toContain('TableName')
+  it('does so in a batch handler too', async () => {
+    expect(await handle(put, { batch: { maxEvents: 5 } })).toEqual(refusal(ONLY_INBOX))
   })
 
-  it("is not blamed if the inbox is in the app's table, where a grant is the fix", async () => {
-    vi.stubEnv(ENVIRONMENT.inboxIsShared, 'true')
-    expect(await logOf(denied('inbox'))).not.toContain('TableName')
+  it("fails its event if the consumer has two of the app's tables", async () => {
+    expect(await handle(put, { inbox: 'inbox.table', outbox: 'shop' })).toEqual(refusal(/two of your tables/))
+  })
+
+  it.each<[string, Deployment, string]>([
+    ['`inbox.table`', { inbox: 'inbox.table' }, 'inbox'],
+    ["the outbox's table", { outbox: 'shop' }, 'shop'],
+    ['the table that has both the inbox and the outbox', { inbox: 'inbox.table', outbox: 'inbox' }, 'inbox'],
+    ["the inbox's table of a function that was connected by hand", { inbox: 'by hand' }, 'inbox'],
+  ])('goes to %s', async (_, deployment, table) => {
+    expect(await handle(put, deployment)).toEqual({ tables: [table], error: undefined })
   })
 })
 
-it('a write to another table is not blamed if the inbox is denied', async () => {
-  expect(await logOf(denied('inbox'), { TableName: 'shipments' })).not.toContain('TableName')
+it.each(['shipments', 'inbox'])('a call may name the table %s', async (TableName) => {
+  expect(await handle((tx) => tx.put({ TableName, Item: Key }))).toEqual({
+    tables: [TableName],
+    error: undefined,
+  })
+})
+
+it('an unset `TableName` gets no advice to leave it out, if that would fail too', async () => {
+  const result = await handle((tx) => tx.put({ TableName: undefined, Item: Key }))
+  expect(result).toEqual(refusal(/Check the variable that should hold it$/))
 })

@@ -1,6 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type ConsumerDefinition, createConsumer, defineConsumer, Outbox } from '../../../lib/index.js'
-import { RecordedTable } from '../../../lib/testing/recorded-table.js'
+import { type ConsumerDefinition, createConsumer, defineConsumer } from '../../../lib/index.js'
 import { orderPaid, payment } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
 import { thrownBy } from '../../support/thrown-by.js'
@@ -99,32 +98,5 @@ describe('a definition in a function that no construct has connected', () => {
     const error = thrownBy(() => createConsumer(ordered, handlers))
     expect(error.details.path).toBe('order')
     expect(error.message).toContain('`addConsumer`')
-  })
-})
-
-describe('a write without a table name, in a consumer with an outbox', () => {
-  it.each([
-    ["the inbox's own table", 'inbox', undefined, ['shop']],
-    ["an inbox in the outbox's table", 'shop', 'true', ['shop']],
-    ['an inbox in another table of yours', 'shipments', 'true', []],
-  ])('beside %s, goes to the only table that it can mean', async (_, inboxTable, isShared, tables) => {
-    deployWith(shipping, { ...inbox, OUTBOX_INBOX_TABLE_NAME: inboxTable })
-    vi.stubEnv('OUTBOX_INBOX_IS_SHARED', isShared)
-    const { client, writes } = new RecordedTable({
-      tableName: inboxTable,
-      keys: { partitionKey: 'pk', sortKey: 'sk' },
-      marshallOptions: {},
-      hasInbox: true,
-    })
-    vi.stubEnv('OUTBOX_CONSUMER_NAME', 'recorded')
-    const outbox = new Outbox({ tableName: 'shop', source: 'shop', client })
-    await createConsumer(
-      shipping,
-      { OrderPaid: (_event, tx) => tx.put({ Item: { pk: 'a', sk: 'b' } }) },
-      { outbox, client },
-    )(eventBatch(payment('a')))
-
-    expect(writes).toMatchObject(tables.map((TableName) => ({ Put: { TableName } })))
-    expect(output().includes('two of your tables')).toBe(tables.length === 0)
   })
 })
