@@ -1,5 +1,5 @@
-// The pages' views get events whose `order` is 'old'. A second event with the same version stands for a replayed one
-// whose record in the inbox has expired.
+// The pages' views get events whose `order` is 'old'. A replayed event has a new ID here, which stands for a record
+// in the inbox that has expired.
 
 import { compileFunction } from 'node:vm'
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
@@ -9,6 +9,7 @@ import { expect, it, vi } from 'vitest'
 import { orderBackfilled, orderList } from '../../examples/recipes/backfill/definitions.js'
 import { balances, pointsEarned } from '../../examples/recipes/rebuild-a-view/definitions.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
+import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { eventBatch, failures, stubHoldVariables } from '../consumer/set-up.js'
 import { orderCancelled, orderPaid, orderPlaced } from '../docs/guide-shop-events.js'
 import { codeBlocks } from '../support/docs/pages.js'
@@ -21,7 +22,12 @@ const engine = useDynamoDbEngine()
 const at = (aggregateVersion: number) => ({ aggregateId: '1', aggregateVersion })
 
 /** Gives the events to the page's own handler, one at a time. `given` has the names that its block takes for granted. */
-async function viewAfter(page: string, given: object, events: OutboxEvent[]): Promise<unknown> {
+async function viewAfter(
+  page: string,
+  given: object,
+  events: OutboxEvent[],
+  replayed: OutboxEvent[] = [],
+): Promise<unknown> {
   const { client, tableName: TableName } = await engine.table()
   vi.stubEnv(ENVIRONMENT.inboxTableName, TableName)
   stubHoldVariables(3600, 1)
@@ -35,15 +41,18 @@ async function viewAfter(page: string, given: object, events: OutboxEvent[]): Pr
   const { code } = transformSync(source, { loader: 'ts' })
   const handler = compileFunction(code, Object.keys(scope))(...Object.values(scope))
   for (const event of events) expect(await handler(eventBatch(event))).toEqual(failures())
+  for (const event of replayed)
+    expect(await handler(sqsEvent([eventBridgeEvent(event, { isReplay: true })]))).toEqual(failures())
   return (await client.send(new ScanCommand(withoutOutboxItems({ TableName })))).Items
 }
 
 it("the guide's list keeps an order paid if `OrderPlaced` is handled again", async () => {
-  const view = await viewAfter('docs/guide/05-order.md', { defineConsumer, orderPlaced, orderPaid }, [
-    orderPlaced.create({ ...at(1), data: { total: 20 } }),
-    orderPaid.create({ ...at(2), data: {} }),
-    orderPlaced.create({ ...at(1), data: { total: 20 } }),
-  ])
+  const view = await viewAfter(
+    'docs/guide/05-order.md',
+    { defineConsumer, orderPlaced, orderPaid },
+    [orderPlaced.create({ ...at(1), data: { total: 20 } }), orderPaid.create({ ...at(2), data: {} })],
+    [orderPlaced.create({ ...at(1), data: { total: 20 } })],
+  )
   expect(view).toMatchObject([{ status: 'paid' }])
 })
 
@@ -59,8 +68,8 @@ it("the guide's list with `fromHere` has an order whose second event overtakes `
 })
 
 it('a rebuilt view counts no points twice if its replay is repeated', async () => {
-  const events = [1, 2, 1, 2].map((version) => pointsEarned.create({ ...at(version), data: { points: 10 } }))
-  const view = await viewAfter('docs/recipes/rebuild-a-view.md', { balances }, events)
+  const history = () => [1, 2].map((version) => pointsEarned.create({ ...at(version), data: { points: 10 } }))
+  const view = await viewAfter('docs/recipes/rebuild-a-view.md', { balances }, history(), history())
   expect(view).toMatchObject([{ points: 20 }])
 })
 
