@@ -66,7 +66,7 @@ async function synthesise(folder: string): Promise<string> {
     timeout: Duration.seconds(30),
   })
   const eventBus = new EventBus(stack, 'Bus')
-  new OutboxConsumer(stack, 'Counter', counter, { eventBus, source: 'bench', handler })
+  new OutboxConsumer(stack, 'Counter', counter, { eventBus, source: 'bench', handler, monitoring: {} })
   return app.synth().directory
 }
 

@@ -49,6 +49,7 @@ export function deployConsumer({ timeout, limit, ...sizes }: DeploymentProps): D
     source: 'bench',
     handler,
     rateLimit: limit && new RateLimit(stack, 'Provider', limit),
+    monitoring: {},
     ...sizes,
   })
   const mapping = consumer.mapping.node.defaultChild as CfnEventSourceMapping

@@ -12,7 +12,11 @@ import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.j
 
 /** Adds what the checks of the custom event bus need. They all share one bus, because an account may have only five. */
 export function addCustomBusResources(stack: Stack): void {
-  const outbox = new TransactionalOutbox(stack, 'Main', { source: SOURCE, customEventBus: true })
+  const outbox = new TransactionalOutbox(stack, 'Main', {
+    source: SOURCE,
+    customEventBus: true,
+    monitoring: {},
+  })
   const bus = outbox.customEventBus as CustomEventBus
   const common = { maxConcurrency: 2 }
   const standard = outbox.addConsumer(CONSUMERS.standard, {

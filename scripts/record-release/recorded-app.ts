@@ -26,7 +26,7 @@ export function recordedApp(): App {
   const customBus = new Stack(app, 'CustomBus')
   addConsumers(
     customBus,
-    new TransactionalOutbox(customBus, 'Outbox', { source: 'orders', customEventBus: true }),
+    new TransactionalOutbox(customBus, 'Outbox', { source: 'orders', customEventBus: true, monitoring: {} }),
   )
   return app
 }
@@ -49,6 +49,7 @@ function addProduction(stack: Stack, team: Stack): void {
     source: 'orders',
     verify: { hourly: true },
     archive: true,
+    monitoring: {},
   })
   addConsumers(team, outbox)
   outbox.addConsumer(defineConsumer('Mail', { events: [paid], effects: 'outside' }), {

@@ -20,6 +20,7 @@ const outbox = new TransactionalOutbox(stack, 'Outbox', {
   encryptionKey,
   archive: true,
   eventArchive: {},
+  monitoring: {},
 })
 const handler = handlerFunction(stack)
 const consumer = outbox.addConsumer(shipping, { handler })
@@ -85,7 +86,10 @@ it("a consumer uses the outbox's key only in the same stack", () => {
   expect(consumer.queue.encryptionMasterKey).toBe(encryptionKey)
   const app = new App()
   const shop = new Stack(app, 'Shop', { env: { region: 'eu-west-1' } })
-  const producer = new TransactionalOutbox(shop, 'Outbox', { encryptionKey: new Key(shop, 'Key') })
+  const producer = new TransactionalOutbox(shop, 'Outbox', {
+    encryptionKey: new Key(shop, 'Key'),
+    monitoring: {},
+  })
   const other = new Stack(app, 'Other', { env: { region: 'eu-west-1' } })
   const fn = (id: string) => handlerFunction(other, id)
   const plain = producer.addConsumer(audit, { scope: other, handler: fn('PlainHandler') })
@@ -118,7 +122,7 @@ it('rejects a key from another Region', () => {
 
 it('EventBridge may describe the key of the bus without an encryption context', () => {
   const shop = new Stack(new App(), 'Shop', { env: { region: 'eu-west-1' } })
-  new TransactionalOutbox(shop, 'Outbox', { encryptionKey: new Key(shop, 'Key') })
+  new TransactionalOutbox(shop, 'Outbox', { encryptionKey: new Key(shop, 'Key'), monitoring: {} })
   const statement = Match.objectEquals({
     Effect: 'Allow',
     Principal: { Service: 'events.amazonaws.com' },

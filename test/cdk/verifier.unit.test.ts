@@ -28,6 +28,7 @@ function setUpApp(verify: boolean, stackProps?: StackProps) {
     archive: true,
     encryptionKey: new Key(shop, 'Key'),
     vpc: new Vpc(shop, 'Vpc'),
+    monitoring: {},
   })
   const createRole = (id: string) => new Role(shop, id, { assumedBy: new AccountRootPrincipal() })
   outbox.grantOnCall(createRole('OnCall'))
@@ -151,6 +152,7 @@ it("follows a renamed role, and deploys a consumer's stack after it even without
     eventBus,
     source: 'shop',
     handler: handlerFunction(team, 'Function'),
+    monitoring: {},
   })
   override(outbox.node.findChild('VerifierRole'), 'RoleName', 'company-verifier')
   Template.fromStack(team).hasResourceProperties(POLICY, { Roles: ['company-verifier'] })

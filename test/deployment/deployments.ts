@@ -65,6 +65,7 @@ function customerManagedKey(): Stack {
     eventArchive: {},
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
     compact: false,
+    monitoring: {},
   })
   addConsumers(stack, outbox)
   return stack
@@ -80,15 +81,18 @@ function importedVpc(stack: Stack): IVpc {
 
 function inVpc(): Stack {
   const stack = new Stack(new App(), 'Shop')
-  new TransactionalOutbox(stack, 'Outbox', { vpc: importedVpc(stack) }).addConsumer(repeatable('Mail'), {
-    handler: handlerFunction(stack),
-  })
+  new TransactionalOutbox(stack, 'Outbox', { vpc: importedVpc(stack), monitoring: {} }).addConsumer(
+    repeatable('Mail'),
+    {
+      handler: handlerFunction(stack),
+    },
+  )
   return stack
 }
 
 function consumers(): Stack {
   const stack = new Stack(new App(), 'Shop')
-  addConsumers(stack, new TransactionalOutbox(stack, 'Outbox', { source: 'orders' }))
+  addConsumers(stack, new TransactionalOutbox(stack, 'Outbox', { source: 'orders', monitoring: {} }))
   return stack
 }
 
@@ -131,7 +135,7 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
 function consumerWithKey(): Stack {
   const stack = new Stack(new App(), 'Shop')
   const audit = defineConsumer('Audit', { allEvents: true, effects: 'repeatable' })
-  new TransactionalOutbox(stack, 'Outbox', { source: 'orders' }).addConsumer(audit, {
+  new TransactionalOutbox(stack, 'Outbox', { source: 'orders', monitoring: {} }).addConsumer(audit, {
     handler: handlerFunction(stack),
     retry: { keepDeadLettersFor: Duration.days(90) },
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
@@ -144,6 +148,7 @@ function sharedKeeper(): Stack {
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     vpc: importedVpc(stack),
     encryptionKey: new Key(stack, 'Key', { enableKeyRotation: true }),
+    monitoring: {},
   })
   for (let place = 0; place < 2; place += 1)
     outbox.addConsumer(defineConsumer(`Audit${place}`, { allEvents: true, effects: 'repeatable' }), {

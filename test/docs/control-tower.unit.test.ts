@@ -13,7 +13,7 @@ const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 't
 
 function shop(): Stack {
   const stack = new Stack(new App(), 'Shop')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop.orders' })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop.orders', monitoring: {} })
   outbox.addConsumer(shipping, { handler: handlerFunction(stack, 'Handler') })
   return stack
 }

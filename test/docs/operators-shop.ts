@@ -46,7 +46,11 @@ export async function startShop(): Promise<Shop> {
   const folder = await mkdtemp(join(tmpdir(), 'outbox-pages-'))
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
-  const construct = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', archive: true })
+  const construct = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'shop',
+    archive: true,
+    monitoring: {},
+  })
   construct.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }), {
     handler: addFunction(stack, 'MailHandler'),
   })

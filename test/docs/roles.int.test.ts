@@ -43,6 +43,7 @@ function setUpApp(): App {
     eventBus: EventBus.fromEventBusName(media, 'Bus', 'default'),
     source: 'aws.s3',
     handler: handlerFunction(media, 'Handler', { logGroup }),
+    monitoring: {},
   })
   runSample(media, sampleWith('docs/security.md', 'consumer.grantOperate'), {
     consumer,
@@ -171,6 +172,7 @@ it("the check's role can verify another app's consumer once that app has granted
       eventBus: EventBus.fromEventBusName(stack, 'Bus', cloud.physicalId('Shop/Outbox/EventBus')),
       source: 'shop.orders',
       handler: handlerFunction(stack),
+      monitoring: {},
     })
     runSample(stack, sample, { consumer, verifierRoleName: cloud.physicalId('Shop/Outbox/VerifierRole') })
     await cloud.deploy(app.synth().directory)

@@ -74,7 +74,13 @@ export function synthGrownApp(reportRuntime = lambda.Runtime.PYTHON_3_13): strin
     grantIndexPermissions: true,
   })
   const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', eventBus, table, tableHas })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'shop',
+    eventBus,
+    table,
+    tableHas,
+    monitoring: {},
+  })
   const inbox = {
     table: Table.fromTableName(stack, 'Seen', 'seen'),
     keys: { partitionKey: 'id' },

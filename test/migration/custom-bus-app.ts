@@ -52,7 +52,11 @@ export class Assemblies {
     await writeFile(join(code, 'index.mjs'), HANDLER)
     const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
     const stack = new Stack(app, 'Shop')
-    const outbox = new TransactionalOutbox(stack, 'Outbox', { source: SOURCE, ...VERSIONS[version] })
+    const outbox = new TransactionalOutbox(stack, 'Outbox', {
+      source: SOURCE,
+      monitoring: {},
+      ...VERSIONS[version],
+    })
     new CfnOutput(stack, 'TableName', { value: outbox.table.tableName })
     for (const [name, props] of Object.entries({
       ...CONSUMERS,

@@ -31,6 +31,7 @@ const shop = (release: typeof today, verify: true | today.VerifyProps) =>
       archive: true,
       sweeper,
       verify,
+      monitoring: {},
     })
     outbox.table.grantReadWriteData(addFunction(stack, 'Careless'))
   })
@@ -45,6 +46,7 @@ const post = (roleName?: string) =>
         eventBus: EventBus.fromEventBusName(stack, 'Bus', cloud.physicalId('Shop/Outbox/EventBus')),
         source: 'shop',
         handler: addFunction(stack, 'Handler'),
+        monitoring: {},
       },
     )
     if (roleName === undefined) return

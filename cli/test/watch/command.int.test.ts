@@ -29,7 +29,7 @@ const stack = new Stack(app, 'Notes')
 const common = { runtime: Runtime.NODEJS_24_X, timeout: Duration.seconds(30), bundling: { bundleAwsSDK: true } }
 const writer = new NodejsFunction(stack, 'Writer', { entry: 'writer.ts', ...common })
 new CfnOutput(stack, 'WriterUrl', { value: writer.addFunctionUrl({ authType: FunctionUrlAuthType.NONE }).url })
-const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'notes' })
+const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'notes', monitoring: {} })
 outbox.grantReadWrite(writer)
 for (const name of consumers) {
   const handler = new NodejsFunction(stack, name + 'Function', { entry: 'reader.ts', ...common })

@@ -10,7 +10,7 @@ writeFileSync('handler/index.mjs', 'export const handler = async () => undefined
 
 const app = new App({ outdir: 'cdk.out' })
 const stack = new Stack(app, 'Trial')
-const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial', archive: true })
+const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial', archive: true, monitoring: {} })
 const handler = new LambdaFunction(stack, 'Handler', {
   runtime: Runtime.NODEJS_24_X,
   handler: 'index.handler',

@@ -10,7 +10,7 @@ import { orderPlaced } from './events.mjs'
 
 const app = new App({ outdir: 'cdk.out', context: { 'aws:cdk:enable-path-metadata': true } })
 const stack = new Stack(app, 'Trial')
-const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial' })
+const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial', monitoring: {} })
 const code = Code.fromAsset('handlers')
 const [writer, handler] = ['writer', 'consumer'].map(
   (name) =>

@@ -20,7 +20,11 @@ interface ShopSetup {
 function setUpShop(eventBus?: (stack: Stack) => EventBus): ShopSetup {
   const app = new App()
   const stack = new Stack(app, 'Shop')
-  const props = { source: 'orders', ...(eventBus === undefined ? {} : { eventBus: eventBus(stack) }) }
+  const props = {
+    source: 'orders',
+    monitoring: {},
+    ...(eventBus === undefined ? {} : { eventBus: eventBus(stack) }),
+  }
   return { app, shop: stack, outbox: new TransactionalOutbox(stack, 'Outbox', props) }
 }
 

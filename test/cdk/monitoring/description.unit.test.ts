@@ -71,7 +71,7 @@ describe("a consumer alarm's log", () => {
 
   it('is left out if the names would pass 1,024 characters', () => {
     const stack = new Stack(new App(), 'S'.repeat(128))
-    const [outbox] = ['A', 'B'].map((id) => new TransactionalOutbox(stack, id))
+    const [outbox] = ['A', 'B'].map((id) => new TransactionalOutbox(stack, id, { monitoring: {} }))
     const logGroup = LogGroup.fromLogGroupName(stack, 'Logs', 'l'.repeat(512))
     outbox?.addConsumer(defineConsumer('C'.repeat(64), { allEvents: true, effects: 'repeatable' }), {
       handler: handlerFunction(stack, 'Handler', { logGroup }),
@@ -86,7 +86,7 @@ describe("a consumer alarm's command", () => {
     const app = new App()
     const [shop, other] = [new Stack(app, 'Shop', { stackName: 'shop-prod' }), new Stack(app, 'Other')]
     new TransactionalOutbox(shop, 'First')
-    const outbox = new TransactionalOutbox(new NestedStack(shop, 'Nested'), 'Second')
+    const outbox = new TransactionalOutbox(new NestedStack(shop, 'Nested'), 'Second', { monitoring: {} })
     outbox.addConsumer(audit, { scope: other, handler: handlerFunction(other) })
     expect(descriptionOf(other)).toContain(
       `Run \`npx outbox list --status dead --consumer Audit --stack shop-prod --outbox ${outbox.outboxName}\`.`,

@@ -77,7 +77,7 @@ describe.each([
 
 it("synthesizes both recipes with their pages' timeouts, and without a note about the rate limit", () => {
   const stack = new Stack(new App({ context: { 'aws:cdk:disable-asset-staging': true } }))
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop' })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', monitoring: {} })
   const subscriptions = new TableV2(stack, 'Subscriptions', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },

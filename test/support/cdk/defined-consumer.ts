@@ -31,6 +31,7 @@ export function setUpDefinedConsumer(
   const consumer = new OutboxConsumer(stack, 'Consumer', definition, {
     eventBus: EventBus.fromEventBusName(stack, 'Bus', 'orders'),
     source: 'orders',
+    monitoring: {},
     ...('handler' in given ? {} : { handler: handlerFunction(stack) }),
     ...given,
   } as never)

@@ -26,6 +26,7 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
       const bus = customEventBus ? { customEventBus } : { eventBus: outbox.eventBus }
       const addConsumer = (stack: Stack, name: string, source: string) =>
         new OutboxConsumer(stack, name, defineRepeatable(name), {
+          monitoring: {},
           ...bus,
           source,
           handler: addFunction(stack, `HandlerOf${name}`),

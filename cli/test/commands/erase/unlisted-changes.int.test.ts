@@ -25,6 +25,7 @@ function addConsumers(shop: Stack, { eventBus }: TransactionalOutbox, isFifo = f
       source,
       handler: addFunction(stack, `HandlerOf${name}`),
       fifo: isFifo && stack !== shop,
+      monitoring: {},
     })
   }
   const shipping = new Stack(shop.node.root, 'Shipping')

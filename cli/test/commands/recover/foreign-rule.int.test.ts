@@ -25,6 +25,7 @@ const { cloud, queues } = await setUpCliCloud({ monitoring: false, customEventBu
       eventBus,
       source: 'bank',
       handler: addFunction(stack, `${name}Handler`),
+      monitoring: {},
     })
   outbox.addConsumer(define('Audit'), { handler: addFunction(depot, 'Namesake'), scope: depot })
 })

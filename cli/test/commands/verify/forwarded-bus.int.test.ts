@@ -44,7 +44,12 @@ function synth(folder: string): string {
   handler.addEnvironment('DECLARED', JSON.stringify(declared))
   handler.addEnvironment('EFFECTS', outbox.table.tableName)
   outbox.table.grant(handler, 'dynamodb:UpdateItem')
-  new OutboxConsumer(billing, 'Invoices', definitionOf(declared), { eventBus, handler, sources: ['shop'] })
+  new OutboxConsumer(billing, 'Invoices', definitionOf(declared), {
+    eventBus,
+    handler,
+    sources: ['shop'],
+    monitoring: {},
+  })
   return app.synth().directory
 }
 

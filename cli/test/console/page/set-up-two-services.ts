@@ -34,6 +34,7 @@ export function setUpTwoServices(
     source: 'orders',
     sweeper,
     archive,
+    monitoring: {},
     ...(bus === 'custom' && { customEventBus: true }),
   })
   const customers = new TransactionalOutbox(stack, 'Customers', {

@@ -39,13 +39,26 @@ const { cloud, folder, queues } = await setUpCliCloud({ monitoring: false }, (sh
   const bus = new CfnResource(depot, 'Bus', { type: 'AWS::EventsV2::EventBus', properties: { Name: 'bank' } })
   const customEventBus = { eventBusArn: bus.ref }
   const consumers = [
-    new OutboxConsumer(depot, 'Books', defineRepeatable('Books'), { ...propsFor(depot, 'Books'), eventBus }),
+    new OutboxConsumer(depot, 'Books', defineRepeatable('Books'), {
+      monitoring: {},
+      ...propsFor(depot, 'Books'),
+      eventBus,
+    }),
     new OutboxConsumer(depot, 'Stock', defineRepeatable('Stock'), {
+      monitoring: {},
       ...propsFor(depot, 'Stock'),
       customEventBus,
     }),
-    new OutboxConsumer(shop, 'Mail', defineRepeatable('Mail'), { ...propsFor(shop, 'Mail'), eventBus }),
-    new OutboxConsumer(shop, 'Audit', defineRepeatable('Audit'), { ...propsFor(shop, 'Audit'), eventBus }),
+    new OutboxConsumer(shop, 'Mail', defineRepeatable('Mail'), {
+      monitoring: {},
+      ...propsFor(shop, 'Mail'),
+      eventBus,
+    }),
+    new OutboxConsumer(shop, 'Audit', defineRepeatable('Audit'), {
+      monitoring: {},
+      ...propsFor(shop, 'Audit'),
+      eventBus,
+    }),
   ]
   const handler = addFunction(depot, 'AuditHandler')
   consumers.push(outbox.addConsumer(defineRepeatable('Audit'), { handler, scope: depot }))
