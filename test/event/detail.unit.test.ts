@@ -67,3 +67,11 @@ it('the detail leaves out metadata that was not given', () => {
     'correlationId',
   ])
 })
+
+it("a scheduled event's metadata says when it is due", () => {
+  const metadataOf = (availableAt?: Date) =>
+    JSON.parse(detailText(anythingGoes.create({ aggregateId: '1', data: {}, availableAt }), only, 'c'))
+      .metadata
+  expect(metadataOf(new Date('2050-01-02T03:04:05Z')).availableAt).toBe('2050-01-02T03:04:05.000Z')
+  expect(metadataOf()).not.toHaveProperty('availableAt')
+})

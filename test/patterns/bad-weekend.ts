@@ -149,15 +149,19 @@ export class BadWeekend {
     await this.cloud.clock.skip(CATCH_UP)
   }
 
-  /** Runs `outbox redrive --all`, checks that it found a dead letter, and waits for the consumer. */
-  async redrive(consumer: string, stack: string = this.#service.stack): Promise<void> {
-    const { endpoint, region, clock, clientConfig } = this.cloud
+  /** Runs `outbox redrive --all --include-old`, checks that it found a dead letter, and waits for the consumer. */
+  async redrive(consumer: string, stack?: string): Promise<void> {
+    const result = await this.command(['redrive', '--all', '--include-old', '--consumer', consumer], stack)
+    expect(result, result.error).toMatchObject({ code: 0, out: expect.stringMatching(/\b[1-9]\d* redriven/) })
+    await this.cloud.clock.skip(CATCH_UP)
+  }
+
+  /** Runs a command that changes something, with `--yes`. */
+  command(words: readonly string[], stack: string = this.#service.stack): ReturnType<typeof runCli> {
+    const { endpoint, region, clientConfig } = this.cloud
     vi.stubEnv('AWS_ACCESS_KEY_ID', clientConfig.credentials.accessKeyId)
     vi.stubEnv('AWS_SECRET_ACCESS_KEY', clientConfig.credentials.secretAccessKey)
-    const target = ['--stack', stack, '--consumer', consumer, '--endpoint-url', endpoint, '--region', region]
-    const result = await runCli(['redrive', '--all', '--yes', ...target])
-    expect(result, result.error).toMatchObject({ code: 0, out: expect.stringMatching(/\b[1-9]\d* redriven/) })
-    await clock.skip(CATCH_UP)
+    return runCli([...words, '--yes', '--stack', stack, '--endpoint-url', endpoint, '--region', region])
   }
 
   #fail(path: string, failing: string, texts: readonly string[]): Failure {

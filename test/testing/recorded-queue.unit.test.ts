@@ -11,6 +11,7 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
   const event = payment('a')
   const { eventId } = event
   const payments = defineConsumer('Payments', { events: [orderPaid], effects })
+  const giveUpHours = effects === 'outside' ? 23 : 24
   const throwing = (error: Error) => recordConsumer(payments, { OrderPaid: () => Promise.reject(error) })
 
   it('lists a dead letter with its reason', async () => {
@@ -19,9 +20,9 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
     expect([deadLetters, retries]).toEqual([[{ eventId, reason: 'AddressRejected' }], []])
   })
 
-  it('lists a retry, and a dead letter after a day', async () => {
+  it(`lists a retry, and a dead letter after ${giveUpHours} hours`, async () => {
     const { handler, deadLetters, retries } = throwing(new RetryLaterError('RateLimited', { seconds: 120 }))
-    for (const hours of [23, 24])
+    for (const hours of [giveUpHours - 1, giveUpHours])
       await handler(sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - hours * 3_600_000) }))
     expect(retries).toEqual([{ eventId, seconds: 120 }])
     expect(deadLetters).toEqual([{ eventId, reason: 'RateLimited' }])
@@ -29,13 +30,23 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
 
   it('tells the handler of its last try', async () => {
     const told: unknown[] = []
-    for (const hours of [23, 24]) {
+    for (const hours of [giveUpHours - 1, giveUpHours]) {
       const { handler } = recordConsumer(payments, {
         OrderPaid: (one) => Promise.reject(told.push(deliveryOf(one).isLastTry)),
       })
       await handler(sqsEvent([eventBridgeEvent(event)], { sentAt: new Date(Date.now() - hours * 3_600_000) }))
     }
     expect(told).toEqual([false, true])
+  })
+
+  it('runs a first try after two days, and a retry only without outside effects', async () => {
+    const { handler, deadLetters } = throwing(new RangeError())
+    const late = { attempt: 2, sentAt: new Date(Date.now() - 48 * 3_600_000) }
+    for (let times = 0; times < 2; times += 1) await handler(sqsEvent([eventBridgeEvent(event)], late))
+    expect(deadLetters.map(({ reason }) => reason)).toEqual([
+      'RangeError',
+      effects === 'outside' ? 'RetryTooLate' : 'RangeError',
+    ])
   })
 })
 

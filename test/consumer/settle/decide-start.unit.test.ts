@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import type { EffectRecord } from '../../../lib/consumer/inbox/effect-records.js'
 import { reasonOf } from '../../../lib/consumer/message/handler-errors.js'
 import { decideStart, type Lookup } from '../../../lib/consumer/settle/decide-start.js'
 
@@ -15,20 +16,28 @@ const BLOCKING = 22
 
 const crashed = (lateTries: number): Lookup => ({ kind: 'read', isDue: true, state: { lateTries } })
 
+const found = (effect: EffectRecord): Lookup => ({ kind: 'read', isDue: true, effect })
+/** The record of an unfinished effect, whose first try was that many seconds ago. */
+const triedBefore = (seconds: number) =>
+  found({ status: 'INPROGRESS', firstTriedAt: (24 * HOUR - seconds) * 1000 })
+const UNREAD: Lookup = { kind: 'failed', error: new RangeError() }
+
 interface Case extends Partial<Parameters<typeof decideStart>[2]> {
   readonly attempt?: number
   readonly failingFor?: number
+  /** @default - a day */
+  readonly receivedFor?: number
 }
 
-/** For a message that was first received a day ago. */
-function decide({ attempt = 5, failingFor = 0, ...facts }: Case): string {
-  const age = { firstReceivedAt: 0, secondsSinceFirstReceive: 24 * HOUR, secondsSinceSent: 24 * HOUR }
+function decide({ attempt = 5, failingFor = 0, receivedFor = 24 * HOUR, ...facts }: Case): string {
+  const age = { firstReceivedAt: 0, secondsSinceFirstReceive: receivedFor, secondsSinceSent: 24 * HOUR }
   const start = decideStart(
     SCHEDULE,
     { ...age, attempt, number: 2, secondsSinceFirstTry: failingFor },
     { lookup: crashed(0), leadsGroup: false, waitsForTurns: false, hasOutsideEffects: true, ...facts },
   )
-  return typeof start === 'string' ? start : reasonOf(start.error)
+  if (typeof start === 'string') return start
+  return start.kind === 'notStarted' ? start.reason : reasonOf(start.error)
 }
 
 describe('without a rate limit', () => {
@@ -36,11 +45,20 @@ describe('without a rate limit', () => {
     ['four crashes', { lookup: crashed(4) }, 'prepareAndRun'],
     ['five crashes', { lookup: crashed(5) }, 'NoTriesLeft'],
     ['an event that is not due', { lookup: { kind: 'read', isDue: false, state: { lateTries: 5 } } }, 'run'],
-    ['a failed read', { lookup: { kind: 'failed', error: new Error() } }, 'prepareAndRun'],
+    ['a failed read', { lookup: UNREAD, receivedFor: HOUR + 900 }, 'prepareAndRun'],
+    ['a failed read when the retry may be too late', { lookup: UNREAD }, 'inboxUnread'],
+    ['such a read without outside effects', { lookup: UNREAD, hasOutsideEffects: false }, 'prepareAndRun'],
     ['no time for a read', { lookup: { kind: 'noTime' } }, 'run'],
     ['a message that blocks its FIFO group', { leadsGroup: true, attempt: BLOCKING }, 'NoTriesLeft'],
     ['a former follower', { leadsGroup: true, attempt: BLOCKING + 1 }, 'prepareAndRun'],
-    ['a very late retry', { failingFor: 20 * HOUR }, 'prepareAndRun'],
+    [
+      'a retry 15 minutes after `giveUpAfter`',
+      { lookup: triedBefore(0), receivedFor: HOUR + 900 },
+      'prepareAndRun',
+    ],
+    ['a later retry', { lookup: triedBefore(0), receivedFor: HOUR + 901 }, 'RetryTooLate'],
+    ['a very late first try', { failingFor: 24 * HOUR }, 'prepareAndRun'],
+    ['a very late duplicate', { lookup: found({ status: 'COMPLETED' }) }, 'prepareAndRun'],
   ])('%s: %j leads to %s', (_, facts, expected) => {
     expect(decide(facts)).toBe(expected)
   })
@@ -50,10 +68,18 @@ describe('with a rate limit', () => {
   const blocking = { leadsGroup: true, attempt: BLOCKING }
 
   it.each<[string, Case, string]>([
-    ['a failed read', { lookup: { kind: 'failed', error: new Error() } }, 'NoTurn'],
-    ['no time for a read', { lookup: { kind: 'noTime' } }, 'NoTurn'],
+    ['a failed read', { lookup: UNREAD }, 'limitFailed'],
+    ['no time for a read', { lookup: { kind: 'noTime' } }, 'noTime'],
     ['a retry 15 minutes after `giveUpAfter`', { failingFor: HOUR + 900 }, 'prepareAndRun'],
     ['a later retry', { failingFor: HOUR + 901 }, 'RetryTooLate'],
+    ['a recent crash after a long wait', { lookup: triedBefore(HOUR + 900) }, 'prepareAndRun'],
+    ['an earlier crash', { lookup: triedBefore(HOUR + 901) }, 'RetryTooLate'],
+    ['a redriven message', { lookup: triedBefore(20 * HOUR), receivedFor: HOUR }, 'prepareAndRun'],
+    [
+      'a very late duplicate',
+      { lookup: found({ status: 'COMPLETED' }), failingFor: 20 * HOUR },
+      'prepareAndRun',
+    ],
     ["a later retry with 'repeatable'", { failingFor: 20 * HOUR, hasOutsideEffects: false }, 'prepareAndRun'],
     [
       'a FIFO message that two crashes have hit while it waited',

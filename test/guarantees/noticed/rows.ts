@@ -260,6 +260,15 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
       isException: (_, { isCold }) => isCold,
     },
   ],
+  inboxUnread: [
+    {
+      ...failing,
+      title: 'its retry may be too late, and the inbox cannot be read',
+      kinds: { outside: KINDS.outside, 'outside FIFO': { ...KINDS.outside, fifo: true } },
+      begin: ({ send }) => send('stuck', { age: 2 * DAY, wasReceived: true }),
+      request: denies(/^GetItem.*#stuck/),
+    },
+  ],
   inProgress: [
     {
       ...failing,

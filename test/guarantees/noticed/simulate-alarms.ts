@@ -58,6 +58,8 @@ interface Sent {
   readonly isSkipped?: boolean
   /** For how long it has already been in the queue. */
   readonly age?: number
+  /** Whether SQS has already delivered it once, when it was new. */
+  readonly wasReceived?: boolean
   /** @default - the first one */
   readonly consumer?: number
 }
@@ -165,7 +167,10 @@ export async function simulateAlarms(
   const bodies = new Map<string, string>()
   const world: World = {
     ...{ time, sleep, random },
-    send(id, { aggregate = id, version = 1, schemaVersion, isSkipped, age = 0, consumer = 0 } = {}) {
+    send(
+      id,
+      { aggregate = id, version = 1, schemaVersion, isSkipped, age = 0, wasReceived, consumer = 0 } = {},
+    ) {
       const type = isSkipped && !kind.asksForTurns ? 'Other' : 'Job'
       const input = { aggregateId: aggregate, aggregateVersion: version, data: isSkipped ? '' : id }
       const event = defineJob(type, schemaVersion).create(input)
@@ -176,7 +181,13 @@ export async function simulateAlarms(
         contextSignature: id,
       })
       bodies.set(id, JSON.stringify(envelope))
-      consumers[consumer]?.queue.send(id, String(bodies.get(id)), aggregate, Date.now() - age * 1000)
+      consumers[consumer]?.queue.send(
+        id,
+        String(bodies.get(id)),
+        aggregate,
+        Date.now() - age * 1000,
+        wasReceived,
+      )
     },
     crash() {
       running.getStore()?.crash()

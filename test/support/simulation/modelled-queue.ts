@@ -53,8 +53,9 @@ export class ModelledQueue implements ConsumerQueue {
     return this.#messages.has(id)
   }
 
-  send(id: string, body: string, group: string, sentAt = Date.now()): void {
-    this.#messages.set(id, { id, body, group, sentAt, receives: 0, visibleAt: 0 })
+  send(id: string, body: string, group: string, sentAt = Date.now(), wasReceived = false): void {
+    const receipt = wasReceived ? { receives: 1, firstReceivedAt: sentAt } : { receives: 0 }
+    this.#messages.set(id, { id, body, group, sentAt, ...receipt, visibleAt: 0 })
     this.#wakePollers()
   }
 

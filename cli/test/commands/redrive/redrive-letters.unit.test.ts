@@ -291,4 +291,84 @@ describe('an event that the inbox may have forgotten', () => {
     await redrive([], options, ask)
     expect(sent).toEqual(['a1', 'b1'])
   })
+
+  it('is as old as the later of its two times, if it was scheduled', async () => {
+    const timer = (id: string, age: number, dueFor: number) =>
+      dead(id, {
+        age,
+        more: { eventIndex: 0, eventCount: 1, availableAt: new Date(START - dueFor).toISOString() },
+      })
+    const timers = [timer('a1', 36 * DAY, 300_000), timer('b1', 0, 99 * DAY), timer('c1', 99 * DAY, 36 * DAY)]
+    const { redrive, sent } = setUpDeadLetters(timers, [], { inbox })
+    await redrive()
+    expect(sent.toSorted()).toEqual(['a1', 'b1'])
+  })
+})
+
+describe('an outside effect whose provider may have forgotten its key', () => {
+  const timeBefore = (age: number) => ({
+    DataType: 'String',
+    StringValue: new Date(START - age).toISOString(),
+  })
+  /** The event itself is three days old. */
+  function firstTried(eventId: string, age: number): Message {
+    const letter = dead(eventId, { age: 3 * DAY })
+    return { ...letter, MessageAttributes: { ...letter.MessageAttributes, firstReceivedAt: timeBefore(age) } }
+  }
+  function movedBySqs(eventId: string, age: number, MessageAttributes = {}): Message {
+    const letter = dead(eventId, { age })
+    return {
+      ...letter,
+      MessageAttributes,
+      Attributes: { ...letter.Attributes, DeadLetterQueueSourceArn: 'arn' },
+    }
+  }
+  const setUp = (effects = 'outside') =>
+    setUpDeadLetters([firstTried('b1', 0.99 * DAY)], [firstTried('a1', 1.01 * DAY)], { effects })
+
+  it('is skipped despite --yes, if its first try is over a day old', async () => {
+    const { redrive, sent } = setUp()
+    expect(await redrive()).toMatchObject({
+      code: 1,
+      out: expect.stringMatching(/a1 {2}its first try is over a day old.*use --include-old/),
+    })
+    expect(sent).toEqual(['b1'])
+  })
+
+  it('gets a question of its own, which says why', async () => {
+    const { redrive, sent, notes } = setUp()
+    const answers = ['n', 'y']
+    await redrive([], {}, async () => String(answers.shift()))
+    expect(notes.join()).toContain('many providers forget an idempotency key after a day')
+    expect(sent).toEqual(['b1'])
+  })
+
+  it.each([
+    ['with --include-old', { includeOld: true } as const, undefined, undefined],
+    ['after a second yes', {}, async () => 'y', undefined],
+    ['by any other consumer', {}, undefined, 'transaction'],
+  ])('is sent %s', async (_, options, ask, effects) => {
+    const { redrive, sent } = setUp(effects)
+    await redrive([], options, ask)
+    expect(sent).toEqual(['a1', 'b1'])
+  })
+
+  it("counts from the event's time if SQS made the dead letter, unless an earlier death tells more", async () => {
+    const letters = [
+      movedBySqs('a1', 2 * DAY),
+      movedBySqs('b1', 0.5 * DAY),
+      movedBySqs('c1', 2 * DAY, { firstReceivedAt: timeBefore(0.5 * DAY) }),
+    ]
+    const { redrive, sent } = setUpDeadLetters(letters, [], { effects: 'outside' })
+    await redrive()
+    expect(sent.toSorted()).toEqual(['b1', 'c1'])
+  })
+
+  it('keeps the time of its first try on the message, for its next dead letter', async () => {
+    const { redrive, sqs } = setUp()
+    await redrive(['b1'])
+    expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.MessageAttributes).toEqual({
+      firstReceivedAt: timeBefore(0.99 * DAY),
+    })
+  })
 })

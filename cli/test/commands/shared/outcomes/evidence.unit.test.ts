@@ -11,6 +11,8 @@ const inbox = { tableName: 'table', keys: { partitionKey: 'pk' }, ttlAttribute: 
 const ITEMS = [
   { pk: 'INBOX#Mail#e0', obHandledAt: 'noon' },
   { pk: 'INBOX#Mail#outside#e1', obInboxStatus: 'COMPLETED' },
+  { pk: 'INBOX#Mail#outside#failed', obInboxStatus: 'INPROGRESS', obInProgressUntil: 0 },
+  { pk: 'INBOX#Mail#outside#late', obInboxStatus: 'COMPLETED', obInProgressUntil: 0 },
   { pk: 'INBOX#Mail#outside#e99', obInboxStatus: 'INPROGRESS', obInProgressUntil: 7 },
 ]
 const IDS = Array.from({ length: 100 }, (_, number) => `e${number}`)
@@ -63,6 +65,10 @@ it("needs one call if today's kind of record is there, and marks one of the othe
   expect(await read(['e1'], 'outside')).toEqual([RECORDS[1]])
   expect(table.calls()).toHaveLength(1)
   expect(await read(['e0'], 'outside')).toEqual([{ ...RECORDS[0], isOfFormerEffects: true }])
+})
+
+it("takes a failed try's record for none, unless a slower try has then completed it", async () => {
+  expect(await setUp().read(['failed', 'late'], 'outside')).toEqual([{ kind: 'absent' }, { kind: 'handled' }])
 })
 
 it('answers for an ID as often as it is given', async () => {
