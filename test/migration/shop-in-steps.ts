@@ -130,9 +130,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
     : undefined
   rule.addTarget(new SqsQueue(queue, { deadLetterQueue: consumer?.undeliveredQueue }))
   if (consumer === undefined) return
-  const retry = { giveUpAfter: Duration.hours(23) }
-  const receiptsConsumer =
-    step >= 4 ? outbox?.addConsumer(receipts, { handler: sendReceipt, retry }) : undefined
+  const receiptsConsumer = step >= 4 ? outbox?.addConsumer(receipts, { handler: sendReceipt }) : undefined
   receiptsConsumer?.rule.node.addDependency(sendReceipt)
   // An operator in another stack would keep the exports that the steps remove.
   if (shared !== stack) return

@@ -115,6 +115,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
   },
   {
+    without: 'leaving a letter whose provider may have forgotten its key',
+    file: 'cli/commands/shared/consumers/old-letters.ts',
+    text: "effects === 'outside'",
+    instead: 'false',
+    killedBy: 'cli/test/commands/redrive/redrive-letters.unit.test.ts',
+  },
+  {
     without: 'a new deduplication ID for a redriven letter',
     file: 'cli/commands/shared/consumers/send-letter.ts',
     text: 'MessageDeduplicationId: consumer.isFifo ?',

@@ -36,6 +36,15 @@ describe('a consumer', () => {
     })
   })
 
+  it.each([
+    [{}, 23],
+    [{ retry: { backoffCap: Duration.minutes(20) } }, 23],
+    [{ retry: { giveUpAfter: Duration.days(2) } }, 48],
+  ])("with `effects: 'outside'` and the props %j, gives up after %i hours", (props, hours) => {
+    const { template } = setUpConsumerStack({ definition: { effects: 'outside' }, ...props })
+    expect(variables(template(), 'Handler')['OUTBOX_RETRY_GIVE_UP_SECONDS']).toBe(String(hours * 3_600))
+  })
+
   it('gives its handler the times of `retry`', () => {
     const retry = {
       giveUpAfter: Duration.hours(6),

@@ -17,8 +17,8 @@ const inboxes = {
   },
 }
 
-/** Returns the items that were written. */
-async function copy(Items: Record<string, unknown>[], isInterrupted = false): Promise<unknown[]> {
+/** Returns the writes. */
+async function copy(Items: Record<string, unknown>[], isInterrupted = false) {
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)
   const table = mockClient(clients.documents)
@@ -38,7 +38,7 @@ async function copy(Items: Record<string, unknown>[], isInterrupted = false): Pr
     tally: new Tally(),
     isInterrupted: () => isInterrupted,
   })
-  return table.commandCalls(PutCommand).map(({ args }) => args[0].input.Item)
+  return table.commandCalls(PutCommand).map(({ args }) => args[0].input)
 }
 
 it("copies finished work into the other table's layout, and then records that it is done", async () => {
@@ -49,12 +49,21 @@ it("copies finished work into the other table's layout, and then records that it
     { pk: 'INBOX#Old#HELD#hash#2.0', expiresAt: 7 },
     { pk: 'INBOX-ORDER#Old#Order#42', obVersion: 1, obIndex: 0 },
   ])
-  expect(written).toEqual([
+  expect(written.map(({ Item }) => Item)).toEqual([
     { PK: 'INBOX#New#e1', SK: 'INBOX', obHandledAt: 'then', ttl: 5 },
     { PK: 'INBOX#New#outside#e2', SK: 'INBOX', obInboxStatus: 'COMPLETED', ttl: 6 },
     { PK: 'INBOX-ORDER#New#Order#42', SK: 'ORDER', obVersion: 1, obIndex: 0 },
     expect.objectContaining({ PK: 'INBOX#New#RECOVERED#inbox:own/Old#0', ttl: 60 }),
   ])
+})
+
+it("lets a finished effect replace only a failed try's record, so that the retry does not repeat it", async () => {
+  const [effect] = await copy([{ pk: 'INBOX#Old#outside#e2', obInboxStatus: 'COMPLETED' }])
+  expect(effect).toMatchObject({
+    ConditionExpression: 'attribute_not_exists(#key) OR #until = :failed',
+    ExpressionAttributeNames: { '#until': 'obInProgressUntil' },
+    ExpressionAttributeValues: { ':failed': 0 },
+  })
 })
 
 it('does not record that it is done if it was interrupted', async () => {
