@@ -1,8 +1,8 @@
 import { defineConsumer } from 'serverless-outbox'
 import { orderCancelled, orderPaid } from './events.js'
 
-// The stack and the functions both import these. Each consumer retries a failing event for a day, and keeps its dead
-// letters. None needs an `order`, because each does the right thing in whatever order its events arrive.
+// The stack and the functions both import these. Each consumer retries a failing event for about a day, and keeps its
+// dead letters. None needs an `order`, because each does the right thing in whatever order its events arrive.
 
 /** It only writes to DynamoDB, so its writes commit together with the inbox record. */
 export const shipping = defineConsumer('shipping', {

@@ -1,4 +1,4 @@
-import { type App, Duration, Stack } from 'aws-cdk-lib'
+import { type App, Stack } from 'aws-cdk-lib'
 import { addCheckoutStacks } from './checkout/services.js'
 import { receipts } from './email/receipts.js'
 import { addPayloads } from './large-payloads/payloads.js'
@@ -18,5 +18,5 @@ export function addShopStacks(app: App, email: { readonly url: string; readonly 
   const mailer = recipeFunction(shop, 'Mailer', 'email/mailer.ts')
   mailer.addEnvironment('EMAIL_URL', email.url)
   mailer.addEnvironment('EMAIL_API_KEY', email.apiKey)
-  outbox.addConsumer(receipts, { handler: mailer, batchSize: 1, retry: { giveUpAfter: Duration.hours(23) } })
+  outbox.addConsumer(receipts, { handler: mailer, batchSize: 1 })
 }

@@ -10,10 +10,5 @@ export function addLimitedReceipts(stack: Stack, outbox: TransactionalOutbox, ma
     per: Duration.seconds(1),
     handlerTime: Duration.seconds(1),
   })
-  outbox.addConsumer(receipts, {
-    handler: mailer,
-    batchSize: 1,
-    rateLimit,
-    retry: { giveUpAfter: Duration.hours(23) },
-  })
+  outbox.addConsumer(receipts, { handler: mailer, batchSize: 1, rateLimit })
 }

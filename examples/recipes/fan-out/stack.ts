@@ -1,4 +1,3 @@
-import { Duration } from 'aws-cdk-lib'
 import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -21,12 +20,7 @@ export function addMailing(
   outbox.grantWrite(mailingFunction)
   table.grant(mailingFunction, 'dynamodb:Query')
 
-  outbox.addConsumer(newsletter, {
-    handler: newsletterFunction,
-    batchSize: 1,
-    maxConcurrency: 2,
-    retry: { giveUpAfter: Duration.hours(23) }, // before the provider forgets the key
-  })
+  outbox.addConsumer(newsletter, { handler: newsletterFunction, batchSize: 1, maxConcurrency: 2 })
   table.grant(newsletterFunction, 'dynamodb:GetItem')
 }
 
