@@ -213,7 +213,7 @@ export class HandlerRun {
   async #redrive(): Promise<void> {
     await Promise.all(
       CONSUMERS.map(async (name) => {
-        const args = ['redrive', '--consumer', name, '--all', '--yes', '--rate', '1000']
+        const args = ['redrive', '--consumer', name, '--all', '--include-old', '--yes', '--rate', '1000']
         const { code, lines } = await runCommand(this.#cloud, 'Chaos', args)
         if (code !== 0) this.#log(`  redrive of ${name}: ${lines.at(-1)}`)
       }),
