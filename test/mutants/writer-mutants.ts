@@ -195,7 +195,7 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: 'refusing `TableName: undefined`',
     file: 'lib/outbox/transaction.ts',
-    text: "'TableName' in given && !given.TableName",
+    text: "'TableName' in given",
     instead: 'false',
     killedBy: 'test/outbox/transaction.unit.test.ts',
   },

@@ -108,6 +108,27 @@ describe('if another worker commits a newer event while the handler runs', () =>
   })
 })
 
+it('an event that is running while its aggregate is stopped commits, and does not end the stop', async () => {
+  const table = await engine.table()
+  stubHoldVariables(1, 1)
+  const [first, second, restarted] = [1, 2, 1].map((version, time) => {
+    const envelope = eventBridgeEvent(payment('o', version))
+    Object.assign(envelope.detail['metadata'], { occurredAt: `2040-01-01T00:00:0${time}.000Z` })
+    return envelope
+  })
+  const other = setUpOrderConsumer(table, { order: 'fromFirst' })
+  await other.handler(sqsEvent([first]))
+  // A direct invocation throws its error, and so needs no queue.
+  const stop = () => expect(other.handler(restarted)).rejects.toThrow()
+  const slow = setUpOrderConsumer(table, { order: 'fromFirst' }, stop)
+
+  expect(await slow.handler(sqsEvent([second]))).toEqual(failures())
+  expect(slow.seenOrder).toEqual(['2 next', '2 next'])
+  expect(await slow.items('INBOX-ORDER#')).toMatchObject([
+    { obVersion: 2, obOccurredAt: '2040-01-01T00:00:01.000Z', obRestartedAt: '2040-01-01T00:00:02.000Z' },
+  ])
+})
+
 it('a message fails if another worker moves the position during each of its ten tries', async () => {
   const table = await engine.table()
   const other = setUpOrderConsumer(table)

@@ -67,7 +67,9 @@ it('an ordered consumer drains a reversed backlog in one go, and `outbox skip` m
     run(`skip Thing/a --consumer Orders ${flags}`, role, ask)
   async function publish(...versions: readonly number[]): Promise<void> {
     for (const aggregateVersion of versions) {
+      vi.setSystemTime(cloud.clock.now())
       const event = happened('a', aggregateVersion)
+      vi.useRealTimers()
       await writer.transact((tx) => tx.publish(event))
       await cloud.quiet()
       await cloud.clock.advance('2s')
