@@ -41,6 +41,7 @@ describe('a consumer in another stack', () => {
     const consumer = consumerInOtherStack(app, definition, (stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
       source: 'orders',
+      monitoring: {},
       handler: handlerFunction(stack),
     }))
     expect(busOf(consumer)).toBe('company')
