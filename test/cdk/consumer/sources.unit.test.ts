@@ -30,7 +30,15 @@ function expectSources(stack: Stack, source: readonly string[], warning?: string
 it.each<[string, object, object, string[], string?]>([
   ['events of three sources', { events: [placed, billed, shipped] }, {}, ['shop', 'billing', 'carrier']],
   ['a list', { allEvents: true }, { sources: ['billing', 'web'] }, ['billing', 'web']],
-  ['`allEvents`', { allEvents: true, events: [shipped] }, {}, ['shop', 'carrier'], 'missesSources'],
+  ['`allEvents`', { allEvents: true, events: [shipped] }, {}, ['shop', 'carrier', 'billing']],
+  [
+    "an order, which needs the aggregate's events of each source",
+    { events: [billed], order: 'fromFirst' },
+    {},
+    ['billing', 'shop'],
+  ],
+  ['`allEventsOf`', { events: [placed], allEventsOf: placed.aggregateType }, {}, ['shop', 'billing']],
+  ['a list of events', { events: [placed] }, {}, ['shop']],
   [
     "an order over the outbox's sources",
     { events: [placed, billed], order: 'fromFirst' },
