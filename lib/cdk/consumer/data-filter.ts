@@ -5,44 +5,40 @@ import { Token } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { member } from '../synth/final-values.js'
-import { addNotes, addWarnings } from '../synth/validation.js'
+import { addWarnings } from '../synth/validation.js'
 import type { ListedEvent, Selection } from './rule.js'
 
-/** Warns of each event that `filter.data` can never match, and notes those that it may miss. */
+/** Warns of each event that `filter.data` may miss. A consumer's schema can have only some of the writer's fields. */
 export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }: Selection): void {
   if (filter?.data === undefined) return
   for (const event of listedEvents) {
     const { type, upcast } = event
     if (upcast !== undefined) {
-      addNotes(consumer, [
+      addWarnings(consumer, [
         {
           id: 'filterBeforeUpcast',
-          text: `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, or let the handler decide.`,
+          text: `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, and acknowledge this warning. Or let the handler decide.`,
         },
       ])
       continue
     }
-    const [input, output] = [schemaOf(event, 'input'), schemaOf(event, 'output')]
-    const isUnknown: FieldTest = (path) => lacks(output, path)
-    // A consumer's schema may have only some of the writer's fields, unless it refuses the others.
-    const wrong = missingField(filter.data, (path) => isUnknown(path) && lacks(input, path), [])
-    const field = wrong ?? missingField(filter.data, isUnknown, [])
+    const schema = publishedSchema(event)
+    const field = missingField(filter.data, (path) => lacks(schema, path), [])
     if (field === undefined) continue
     const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have. Unless the writer publishes it, this consumer never gets that event. Correct the name, add the field to the schema, or use \`$or\` if only other events have it.`
-    if (wrong === undefined) addNotes(consumer, [{ id: 'unknownFilterField', text }])
-    else addWarnings(consumer, [{ id: 'unknownFilterField', text }])
+    addWarnings(consumer, [{ id: 'unknownFilterField', text }])
   }
 }
 
 type FieldTest = (path: readonly string[]) => boolean
 
 /** The JSON Schema, if the schema's library can tell. Its output goes on the bus. https://standardschema.dev/json-schema */
-function schemaOf({ schema, transforms }: ListedEvent, side: 'input' | 'output'): unknown {
+function publishedSchema({ schema, transforms }: ListedEvent): unknown {
   if (transforms === 'consumer') return undefined
   try {
     const { jsonSchema } = (schema as unknown as StandardJSONSchemaV1)['~standard']
     // With this option, zod describes the result of a transform as any value, instead of throwing.
-    return jsonSchema[side]({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
+    return jsonSchema.output({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
   } catch {
     return undefined
   }

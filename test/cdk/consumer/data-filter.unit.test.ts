@@ -49,11 +49,9 @@ describe("a consumer's `filter.data`", () => {
   })
 
   it.each(['currency', 'total.amount', 'time'])(
-    "gets only a note for %s, which the writer's schema may have",
+    "gets a warning for %s, which only the writer's schema may have",
     (path) => {
-      expect(findings({ [path]: [1] })).toEqual([
-        expect.stringMatching(`^aws:cdk:info .*filter.data.${path}.*unknownFilterField`),
-      ])
+      expect(findings({ [path]: [1] })).toEqual([lacks(path)])
     },
   )
 
@@ -83,9 +81,9 @@ describe("a consumer's `filter.data`", () => {
     expect(findings({ any: [1] }, events)).toEqual([])
   })
 
-  it('gets only a note if the event has an `upcast`, because it may name an older field', () => {
+  it('gets a warning if the event has an `upcast`, because it sees older versions as they were', () => {
     expect(findings({ older: [1] }, [{ ...paid, upcast: () => ({}) }])).toEqual([
-      expect.stringMatching(/^aws:cdk:info .*`Paid`.*filterBeforeUpcast/),
+      expect.stringMatching(/^aws:cdk:warning .*`Paid`.*filterBeforeUpcast/),
     ])
   })
 })
