@@ -266,29 +266,17 @@ function differing(
   return Token.compareStrings(stack[place], there) === TokenComparison.DIFFERENT ? there : undefined
 }
 
-/** The Regions that AWS announced on 2026-09-24. The list will grow, so any other Region only causes a warning. */
-const LAUNCH_REGIONS =
-  /^(us-east-[12]|us-west-2|eu-(west-1|central-1|north-1|south-2)|ap-(northeast-1|southeast-[1257]|south-1|east-1))$/
-
 export function customBusWarnings(
   scope: IConstruct,
   bus: CustomEventBusAttributes | undefined,
 ): readonly Warning[] {
   if (bus === undefined) return []
-  const { account, region } = Stack.of(scope)
   const owner = differing('account', scope, bus)
-  if (owner !== undefined)
-    return [
-      {
-        id: 'foreignBus',
-        text: `The custom event bus belongs to the account ${owner}. Every event waits until that account lets ${account} call \`events:PutEvents\`, for example through AWS RAM.`,
-      },
-    ]
-  if (!(bus instanceof CustomEventBus) || Token.isUnresolved(region) || LAUNCH_REGIONS.test(region)) return []
+  if (owner === undefined) return []
   return [
     {
-      id: 'customBusRegion',
-      text: `The custom event bus was not available in ${region} at its launch. Check that it is now, or the deployment will fail.`,
+      id: 'foreignBus',
+      text: `The custom event bus belongs to the account ${owner}. Every event waits until that account lets ${Stack.of(scope).account} call \`events:PutEvents\`, for example through AWS RAM.`,
     },
   ]
 }

@@ -196,13 +196,17 @@ it('rejects a classic bus as a custom bus, the reverse, and both without `migrat
   ).toThrow("start with `migration: 'listen'`")
 })
 
-it.each([
-  ['customBusRegion', true, { ...env, region: 'eu-west-2' }],
-  ['foreignBus', { eventBusArn }, { ...env, account: '444455556666' }],
-])('gives the warning %s', (id, customEventBus, stackEnv) => {
-  expect(warningsOf(setUpOutboxStack({ customEventBus }, { env: stackEnv }).stack)).toEqual([
-    expect.stringContaining(id),
-  ])
+it('warns about a custom bus of another account', () => {
+  const { stack } = setUpOutboxStack(
+    { customEventBus: { eventBusArn } },
+    { env: { ...env, account: '444455556666' } },
+  )
+  expect(warningsOf(stack)).toEqual([expect.stringContaining('foreignBus')])
+})
+
+it('does not judge in which Regions AWS offers a custom bus', () => {
+  const { stack } = setUpOutboxStack({ customEventBus: true }, { env: { ...env, region: 'eu-west-2' } })
+  expect(warningsOf(stack)).toEqual([])
 })
 
 it('keeps the guard on a shared classic bus during a migration, and warns about what does not move', () => {
