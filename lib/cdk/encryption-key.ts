@@ -2,6 +2,7 @@ import { Aws, Stack, Token } from 'aws-cdk-lib'
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { CfnKey, type IKey } from 'aws-cdk-lib/aws-kms'
 import type { Construct, IConstruct } from 'constructs'
+import { member } from './synth/final-values.js'
 import { resourceOf } from './synth/resource-type.js'
 import { validateEnvironment, type Warning } from './synth/validation.js'
 
@@ -99,4 +100,12 @@ export function allowDescribeKey(key: IKey): void {
       resources: ['*'],
     }),
   )
+}
+
+/** Whether a final property is the alias of the key that AWS manages for a service, or that alias's ARN. */
+export function namesManagedKey(key: unknown, service: 'sns' | 'sqs'): boolean {
+  // An ARN is joined from the stack's Region and account, and ends with the alias. A condition proves nothing.
+  const parts = member(member(key, 'Fn::Join'), '1')
+  const name: unknown = Array.isArray(parts) ? parts.at(-1) : key
+  return typeof name === 'string' && name.endsWith(`alias/aws/${service}`)
 }

@@ -5,7 +5,7 @@ import { CfnEventSourceMapping, type EventSourceMapping, type IFunction } from '
 import { type IQueue, QueueEncryption, type QueueProps, RedrivePermission } from 'aws-cdk-lib/aws-sqs'
 import { finalNumber, finalProperty } from './synth/final-values.js'
 import { resourceOf } from './synth/resource-type.js'
-import { type Warning, warnAtSynth } from './synth/validation.js'
+import { checkAtSynth, type Warning } from './synth/validation.js'
 
 /** The longest that SQS keeps a message. */
 export const QUEUE_RETENTION: Duration = Duration.days(14)
@@ -75,7 +75,7 @@ export function fitReservedConcurrency(mapping: EventSourceMapping, fn: IFunctio
   const resource = resourceOf(mapping, CfnEventSourceMapping)
   if (resource !== undefined && resource.scalingConfig === undefined)
     resource.scalingConfig = Lazy.uncachedAny({ produce: () => defaultScaling(mapping, fn) })
-  warnAtSynth(mapping, () => throttlingWarnings(mapping, fn))
+  checkAtSynth(mapping, () => throttlingWarnings(mapping, fn))
 }
 
 function defaultScaling(

@@ -5,7 +5,7 @@ import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { defineConsumer } from '../../lib/index.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
-import { setUpOutboxStack } from '../support/cdk/outbox-stack.js'
+import { setUpOutboxStack, synthErrorsOf } from '../support/cdk/outbox-stack.js'
 import { orderPaid } from '../support/events.js'
 
 const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' })
@@ -16,6 +16,10 @@ function findings(prepare: (stack: Stack) => TransactionalOutboxProps) {
     env: { region: 'eu-west-1' },
   })
   outbox.addConsumer(mail, { handler: handlerFunction(stack) })
+  const errors = synthErrorsOf(stack).map(
+    (text) => /(\w+)] .*`alias\/aws\/sqs`.*`encryptionKey`/.exec(text)?.[1],
+  )
+  if (errors.length > 0) return errors.map((queue) => `error ${queue}`).sort()
   return Stage.of(stack)
     ?.synth()
     .stacks.flatMap(({ messages }) => messages)
@@ -37,12 +41,12 @@ it('says nothing about `encryptionKey`', () => {
   expect(findings((stack) => ({ encryptionKey: new Key(stack, 'Key') }))).toEqual([])
 })
 
-it("warns for each of EventBridge's dead-letter queues if an aspect gives it the AWS managed key", () => {
+it("refuses each of EventBridge's dead-letter queues if an aspect gives it the AWS managed key", () => {
   const found = findings((stack) => {
     addManagedKey(stack)
     return { encryptionKey: new Key(stack, 'Key') }
   })
-  expect(found).toEqual(['warning EventBusDeadLetterQueue', 'warning UndeliveredQueue'])
+  expect(found).toEqual(['error EventBusDeadLetterQueue', 'error UndeliveredQueue'])
 })
 
 it('only notes that key on a custom bus, which sends with a role', () => {
@@ -55,11 +59,7 @@ it('only notes that key on a custom bus, which sends with a role', () => {
 
 it.each<[string, string, (stack: Stack) => IKey]>([
   ["the app's key", 'info', (stack) => new Key(stack, 'Key')],
-  [
-    'the ARN of the AWS managed key',
-    'warning',
-    (stack) => Alias.fromAliasName(stack, 'Key', 'alias/aws/sqs'),
-  ],
+  ['the ARN of the AWS managed key', 'error', (stack) => Alias.fromAliasName(stack, 'Key', 'alias/aws/sqs')],
 ])('reports an injector that sets %s at the level %s', (_, level, createKey) => {
   const found = findings((stack) => {
     const forced = { encryption: QueueEncryption.KMS, encryptionMasterKey: createKey(stack) }

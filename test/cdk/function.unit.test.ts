@@ -6,7 +6,7 @@ import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
 import { handlerFunction, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
 import { audit, shipping } from '../support/cdk/defined-consumer.js'
-import { override, setUpOutboxStack, warningsOf } from '../support/cdk/outbox-stack.js'
+import { override, setUpOutboxStack, synthErrorsOf, warningsOf } from '../support/cdk/outbox-stack.js'
 import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
 
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
@@ -74,7 +74,7 @@ it.each([
   },
 )
 
-it('warns about each function whose metrics an aspect drops by raising the log level', () => {
+it('refuses each function whose metrics an aspect drops by raising the log level', () => {
   const { stack } = setUpConsumerStack()
   Aspects.of(stack).add({
     visit: (construct) => {
@@ -82,14 +82,14 @@ it('warns about each function whose metrics an aspect drops by raising the log l
         construct.addPropertyOverride('LoggingConfig', { LogFormat: 'JSON', ApplicationLogLevel: 'ERROR' })
     },
   })
-  const paths = warningsOf(stack).map(
-    (text) => /'Shop\/(.+)' has .* level ERROR.*logLevelDropsMetrics/.exec(text)?.[1],
+  const paths = synthErrorsOf(stack).map(
+    (text) => /'Shop\/(.+)' has .* level ERROR.*Set the level to INFO/.exec(text)?.[1],
   )
   expect(paths.toSorted()).toEqual([
     'Handler',
+    'Outbox/DeadLetterKeeper/Keeper',
     'Outbox/Redrive',
     'Outbox/Relay',
-    'Outbox/Shipping/Keeper',
     'Outbox/Sweeper',
   ])
 })
@@ -106,7 +106,7 @@ it('warns about a log level that only the deployment knows, and not about JSON l
   expect(warningsOf(stack)).toEqual([expect.stringMatching(/Sweeper' has .* only the deployment knows/)])
 })
 
-it('warns about each function whose log group an aspect puts in the class Infrequent Access', () => {
+it('refuses each function whose log group an aspect puts in the class Infrequent Access', () => {
   const { stack } = setUpConsumerStack((scope) => ({
     handler: handlerFunction(scope, 'Handler', { logGroup: new LogGroup(scope, 'Logs') }),
   }))
@@ -116,14 +116,14 @@ it('warns about each function whose log group an aspect puts in the class Infreq
         construct.addPropertyOverride('LogGroupClass', 'INFREQUENT_ACCESS')
     },
   })
-  const paths = warningsOf(stack).map(
-    (text) => /'Shop\/(.+)' has .* class INFREQUENT_ACCESS.*logClassDropsMetrics/.exec(text)?.[1],
+  const paths = synthErrorsOf(stack).map(
+    (text) => /'Shop\/(.+)' has .* class INFREQUENT_ACCESS.*Use STANDARD/.exec(text)?.[1],
   )
   expect(paths.toSorted()).toEqual([
     'Handler',
+    'Outbox/DeadLetterKeeper/Keeper',
     'Outbox/Redrive',
     'Outbox/Relay',
-    'Outbox/Shipping/Keeper',
     'Outbox/Sweeper',
   ])
 })
@@ -141,16 +141,16 @@ it.each([
   [Runtime.NODEJS_16_X, ['Both', 'Consumer', 'Writer']],
   [Runtime.NODEJS_18_X, ['Both', 'Consumer', 'Writer']],
   [Runtime.NODEJS_20_X, []],
-])('warns once about each writer and consumer if the library fails on $name', (runtime, warned) => {
+])('reports each writer and consumer once if the library fails on $name', (runtime, refused) => {
   const { stack, outbox } = setUpOutboxStack()
   const both = handlerFunction(stack, 'Both', { runtime })
   outbox.grantWrite(both)
   outbox.addConsumer(shipping, { handler: both })
   outbox.addConsumer(audit, { handler: handlerFunction(stack, 'Consumer', { runtime }) })
   outbox.grantReadWrite(handlerFunction(stack, 'Writer', { runtime }).addAlias('live'))
-  const paths = warningsOf(stack).flatMap(
+  const paths = synthErrorsOf(stack).flatMap(
     (text) =>
-      /'Shop\/(.+)' runs nodejs\d+\.x, where serverless-outbox fails.*oldRuntime]/.exec(text)?.[1] ?? [],
+      /'Shop\/(.+)' runs nodejs\d+\.x, where serverless-outbox fails.*NODEJS_24_X/.exec(text)?.[1] ?? [],
   )
-  expect(paths.toSorted()).toEqual(warned)
+  expect(paths.toSorted()).toEqual(refused)
 })

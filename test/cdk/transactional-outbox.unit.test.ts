@@ -1,4 +1,4 @@
-import { Aspects, Duration, type Stack, Tags } from 'aws-cdk-lib'
+import { Aspects, CfnParameter, Duration, Fn, type Stack, Tags } from 'aws-cdk-lib'
 import { Annotations, Match } from 'aws-cdk-lib/assertions'
 import { AttributeType, StreamViewType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { ManagedPolicy, PermissionsBoundary } from 'aws-cdk-lib/aws-iam'
@@ -9,7 +9,14 @@ import { OUTBOX_INDEX, OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction, ORDERED, setUpConsumerStack } from '../support/cdk/consumer-stack.js'
 import { shipping } from '../support/cdk/defined-consumer.js'
-import { override, resource, setUpOutboxStack, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import {
+  override,
+  resource,
+  setUpOutboxStack,
+  synthErrorsOf,
+  variables,
+  warningsOf,
+} from '../support/cdk/outbox-stack.js'
 
 const defaultTemplate = setUpOutboxStack().template()
 const ENV = { env: { account: '111122223333', region: 'eu-west-1' } }
@@ -138,7 +145,7 @@ describe('aspects and overrides', () => {
   })
 
   it('defaults follow the overrides that they depend on', () => {
-    const { outbox, template } = setUpOutboxStack()
+    const { outbox, template } = setUpOutboxStack({ sweeper: { interval: Duration.minutes(10) } })
     override(outbox.relayFunction, 'Timeout', 600)
     override(outbox.relayMapping, 'MaximumRecordAgeInSeconds', 7200)
     override(outbox.sweeperFunction, 'Timeout', 300)
@@ -161,11 +168,17 @@ describe('aspects and overrides', () => {
     ['relayFunction', 'Timeout', 10, '`relay.timeout`'],
     ['relayMapping', 'MaximumRetryAttempts', 3, '`relay.retryAttempts`'],
     ['relayMapping', 'MaximumRecordAgeInSeconds', -1, '`relay.maxRecordAge`'],
-    ['relayMapping', 'ParallelizationFactor', 2, 'in any order'],
-  ] as const)('synth warns when an override on %s sets %s to %s', (part, property, value, text) => {
+  ] as const)('synth fails when an override on %s sets %s to %s', (part, property, value, text) => {
     const { stack, outbox } = setUpOutboxStack()
     override(outbox[part], property, value)
-    expect(warningsOf(stack)).toContainEqual(expect.stringContaining(text))
+    expect(synthErrorsOf(stack)).toContainEqual(expect.stringContaining(text))
+  })
+
+  it('synth only warns if the settings depend on a value that only the deployment knows', () => {
+    const { stack, outbox } = setUpOutboxStack()
+    override(outbox.relayMapping, 'MaximumRetryAttempts', 30)
+    override(outbox.relayMapping, 'MaximumRecordAgeInSeconds', new CfnParameter(stack, 'Age').valueAsString)
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/`relay.retryAttempts`.*overridden/)])
   })
 
   it('synth checks a table of the app after its overrides', () => {
@@ -179,6 +192,12 @@ describe('aspects and overrides', () => {
     }))
     override(outbox.table, 'TimeToLiveSpecification', { AttributeName: 'expiresAt', Enabled: true })
     override(outbox.table, 'StreamSpecification.StreamViewType', 'KEYS_ONLY')
-    expect(warningsOf(stack)).toEqual([expect.stringContaining('needs a stream with new images')])
+    expect(synthErrorsOf(stack)).toEqual([expect.stringContaining('needs a stream with new images')])
+  })
+
+  it('synth only warns about an override of the table that a condition decides', () => {
+    const { stack, outbox } = setUpOutboxStack()
+    override(outbox.table, 'TimeToLiveSpecification.Enabled', Fn.conditionIf('IsProduction', true, false))
+    expect(warningsOf(stack)).toEqual([expect.stringMatching(/needs time to live.*overridden/)])
   })
 })

@@ -22,7 +22,14 @@ import { CONSUMER_METRIC } from '../../lib/telemetry/names.js'
 import { alarmHistory } from '../support/cdk/alarm-history.js'
 import { handlerFunction, type UntypedProps } from '../support/cdk/consumer-stack.js'
 import { alarmsOf } from '../support/cdk/monitored-stack.js'
-import { messageOf, override, resource, variables, warningsOf } from '../support/cdk/outbox-stack.js'
+import {
+  messageOf,
+  override,
+  resource,
+  synthErrorsOf,
+  variables,
+  warningsOf,
+} from '../support/cdk/outbox-stack.js'
 import { orderPaid } from '../support/events.js'
 
 const definition = (name: string) => defineConsumer(name, { events: [orderPaid], effects: 'transaction' })
@@ -73,7 +80,10 @@ function ownQueue(stack: Stack, deadLetterQueue: DeadLetterQueue): UntypedProps 
   const queue = new Queue(stack, 'Queue', { deadLetterQueue, visibilityTimeout: Duration.minutes(1) })
   return {
     queue,
-    rule: new Rule(stack, 'Rule', { eventPattern: { source: ['orders'] }, targets: [new SqsQueue(queue)] }),
+    rule: new Rule(stack, 'Rule', {
+      eventPattern: { source: ['orders'] },
+      targets: [new SqsQueue(queue, { deadLetterQueue: new Queue(stack, 'Undelivered') })],
+    }),
   }
 }
 
@@ -210,17 +220,6 @@ describe('the shared keeper', () => {
     expect(template).not.toThrow()
   })
 
-  it('is not given a dead-letter queue with a redrive policy, which would hold its alarm on', () => {
-    const { stack, add, template } = setUp()
-    const onward = { queue: new Queue(stack, 'Last'), maxReceiveCount: 5 }
-    const deadLetterQueue = {
-      queue: new Queue(stack, 'Dead', { retentionPeriod, deadLetterQueue: onward }),
-      maxReceiveCount: 500,
-    }
-    add('Own', ownQueue(stack, deadLetterQueue))
-    expect(keepersIn(template())).toEqual(['OutboxOwnKeeper'])
-  })
-
   it('warns of a consumer whose key or network it does not have', () => {
     const { stack, outbox, add } = setUp((scope) => ({ vpc: new Vpc(scope, 'Vpc') }))
     add('First')
@@ -247,16 +246,19 @@ describe('the shared keeper', () => {
     ])
   })
 
-  it("has one alarm, which takes each consumer's actions once, and warns above five", () => {
+  /** The outbox's topic and those of the teams, the first of which has three consumers. */
+  function setUpTeams(count: number) {
     const { stack, outbox, add, template } = setUp()
-    const teams = Array.from({ length: 5 }, (_, place) => new Topic(stack, `Team${place}`))
-    const watch = (name: string, topic: Topic) => {
-      for (const alarm of Object.values(outbox.monitoring?.monitorConsumer(add(name)) ?? {}))
-        alarm.addAlarmAction(new SnsAction(topic))
-    }
-    for (const [place, topic] of [teams[0], teams[0], ...teams].entries()) watch(`C${place}`, topic as Topic)
+    const teams = Array.from({ length: count }, (_, place) => new Topic(stack, `Team${place}`))
+    for (const [place, topic] of [teams[0], teams[0], ...teams].entries())
+      for (const alarm of Object.values(outbox.monitoring?.monitorConsumer(add(`C${place}`)) ?? {}))
+        alarm.addAlarmAction(new SnsAction(topic as Topic))
+    return { stack, template }
+  }
+
+  it("has one alarm, which takes each consumer's actions once", () => {
     const { AlarmActions } = resource(
-      template(),
+      setUpTeams(4).template(),
       'AWS::CloudWatch::Alarm',
       'OutboxDeadLetterKeeper',
     ).Properties
@@ -267,7 +269,12 @@ describe('the shared keeper', () => {
       'Team2',
       'Team3',
     ])
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/more than 5 actions.*sharedAlarmActions/)])
+  })
+
+  it('is refused if its alarm would have more than five actions', () => {
+    expect(synthErrorsOf(setUpTeams(5).stack)).toEqual([
+      expect.stringMatching(/more than 5 actions.*`compact: false`/),
+    ])
   })
 
   it('takes a topic once that each consumer imports by itself', () => {

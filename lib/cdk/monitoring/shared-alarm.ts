@@ -3,13 +3,14 @@
 import { Intrinsic, Reference, Stack, Tokenization } from 'aws-cdk-lib'
 import type { Alarm, IAlarmAction } from 'aws-cdk-lib/aws-cloudwatch'
 import type { Construct } from 'constructs'
-import { addWarnings } from '../synth/validation.js'
 import type { AlarmPlan } from './alarm-plan.js'
 import type { AlarmOwner } from './description.js'
 import { makeAlarm, ownerName } from './make-alarms.js'
 
 /** For each state. https://docs.aws.amazon.com/AmazonCloudWatch/latest/APIReference/API_PutMetricAlarm.html */
 const MAX_ACTIONS = 5
+
+const TOO_MANY_ACTIONS = `The consumers that share this keeper give its alarm more than ${MAX_ACTIONS} actions, which CloudWatch does not allow. Use fewer topics, or set \`compact: false\` on the later consumers.`
 
 const alarms = new WeakMap<Construct, Alarm>()
 
@@ -29,19 +30,12 @@ type AddActions = (...actions: IAlarmAction[]) => void
 /** An app that adds an action to the alarms of every consumer would give this one more than CloudWatch allows. */
 function withoutRepeats(alarm: Alarm, add: AddActions): AddActions {
   const arns = new Set<string>()
+  alarm.node.addValidation({ validate: () => (arns.size > MAX_ACTIONS ? [TOO_MANY_ACTIONS] : []) })
   return (...actions) => {
     for (const config of actions.map((action) => action.bind(alarm, alarm))) {
       const arn = comparable(alarm, config.alarmActionArn)
-      if (arns.has(arn)) continue
+      if (!arns.has(arn)) add({ bind: () => config })
       arns.add(arn)
-      if (arns.size <= MAX_ACTIONS) add({ bind: () => config })
-      else if (arns.size === MAX_ACTIONS + 1)
-        addWarnings(alarm, [
-          {
-            id: 'sharedAlarmActions',
-            text: `This stack's consumers share this alarm, and give it more than ${MAX_ACTIONS} actions. CloudWatch allows no more, so only the first ${MAX_ACTIONS} hear if dead letters are about to expire. Use fewer topics, set \`compact: false\` on the later consumers, or acknowledge this warning.`,
-          },
-        ])
     }
   }
 }

@@ -5,7 +5,7 @@ import type { IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
 import { member, referencedConstruct } from '../synth/final-values.js'
 import { isResource } from '../synth/resource-type.js'
-import { addWarnings, type Warning, warnAtSynth } from '../synth/validation.js'
+import { addWarnings, checkAtSynth, type Warning } from '../synth/validation.js'
 
 type TopicPolicy = CfnTopicPolicy | CfnTopicInlinePolicy
 
@@ -27,7 +27,7 @@ export function allowAlarms(scope: IConstruct, topic: ITopic): void {
     },
     { priority: AspectPriority.MUTATING },
   )
-  warnAtSynth(scope, () => {
+  checkAtSynth(scope, () => {
     const isForeign =
       isResource(referencedConstruct(topic.topicArn) ?? topic.node.defaultChild, CfnTopic) &&
       Token.compareStrings(account, topic.env.account) === TokenComparison.DIFFERENT

@@ -22,6 +22,15 @@ export function finalProperty(construct: IConstruct, path: string): unknown {
   return rest.reduce(member, override === undefined ? declared : merge(declared, stack.resolve(override[1])))
 }
 
+/** Whether a final property is, or contains, a value that only the deployment knows. */
+export function isDecidedAtDeployment(value: unknown): boolean {
+  return isIntrinsic(value) || (isObject(value) && Object.values(value).some(isDecidedAtDeployment))
+}
+
+function isIntrinsic(value: unknown): boolean {
+  return isObject(value) && Object.keys(value).some((key) => key === 'Ref' || key.startsWith('Fn::'))
+}
+
 /** `undefined` if the property is not set, or if only the deployment knows it. */
 export function finalNumber(construct: IConstruct, path: string): number | undefined {
   const value = finalProperty(construct, path)
@@ -75,7 +84,7 @@ function findOverride(resource: IConstruct, name: string): [key: string, value: 
 
 function merge(declared: unknown, override: unknown): unknown {
   if (Array.isArray(override)) return override.map((item) => merge(undefined, item))
-  if (!isObject(override)) return override
+  if (!isObject(override) || isIntrinsic(override)) return override
   // An override can address one item of a list by its index.
   const merged = Object.assign(Array.isArray(declared) ? [] : {}, isObject(declared) ? declared : {})
   for (const [key, value] of Object.entries(override))

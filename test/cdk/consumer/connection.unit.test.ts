@@ -89,7 +89,7 @@ describe("the app's own rule", () => {
       eventBus,
       enabled,
       eventPattern: { source: ['orders'] },
-      targets: [new SqsQueue(queue)],
+      targets: [new SqsQueue(queue, { deadLetterQueue: new Queue(stack, 'Undelivered') })],
     })
   const imported = (stack: Stack, bus: string): IRule =>
     Rule.fromEventRuleArn(stack, 'Own', `arn:aws:events:eu-west-1:111111111111:rule/${bus}/Own`)

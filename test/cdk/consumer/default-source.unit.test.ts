@@ -18,7 +18,7 @@ interface Service {
 }
 
 /** By default, each service has one consumer of `placed`, on the same bus. */
-function notesOf(orders: Service, credit: Service): string[] {
+function findingsOf(orders: Service, credit: Service): string[] {
   const app = new App()
   for (const [source, service] of Object.entries({ orders, credit })) {
     const stack = new Stack(app, source)
@@ -46,15 +46,17 @@ const eventBusArn = 'arn:aws:events:us-east-1:111122223333:event-busv2/company/a
 it.each<[string, Service]>([
   ['classic', {}],
   ['custom', { bus: { customEventBus: { eventBusArn } } }],
-])('notes a definition that gets two default sources on a %s bus', (_, service) => {
-  expect(notesOf(service, service)).toEqual([
-    expect.stringMatching(/^info .*`OrderPlaced`.*creditView .*`credit`.*ordersView .*`orders`.*`sources`/),
-    expect.stringMatching(/^info .*ordersView .*`orders`.*creditView .*`credit`/),
+])('warns about a definition that gets two default sources on a %s bus', (_, service) => {
+  expect(findingsOf(service, service)).toEqual([
+    expect.stringMatching(
+      /^warning .*`OrderPlaced`.*creditView .*`credit`.*ordersView .*`orders`.*`sources`/,
+    ),
+    expect.stringMatching(/^warning .*ordersView .*`orders`.*creditView .*`credit`/),
   ])
 })
 
-it('notes only the consumer that does not hear both services', () => {
-  expect(notesOf({ events: [placed, define('CreditReserved', 'credit')] }, {})).toEqual([
+it('warns only the consumer that does not hear both services', () => {
+  expect(findingsOf({ events: [placed, define('CreditReserved', 'credit')] }, {})).toEqual([
     expect.stringContaining('So creditView'),
   ])
 })
@@ -69,5 +71,5 @@ it.each<[string, Service, Service]>([
   ['two definitions only have the same type', {}, { events: [define('OrderPlaced')] }],
   ['the services are copies', { consumers: ['Mail'] }, { consumers: ['Mail', 'Extra'] }],
 ])('says nothing if %s', (_, orders, credit) => {
-  expect(notesOf(orders, credit)).toEqual([])
+  expect(findingsOf(orders, credit)).toEqual([])
 })

@@ -156,25 +156,29 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   expect(messageOf(() => setUpExistingApp(changes).template())).toContain(text)
 })
 
-it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
-  [
-    'too short a visibility timeout',
-    { queue: { visibilityTimeout: Duration.seconds(5) } },
-    '`visibilityTimeout` to at least 18 s',
-  ],
-  [
-    'a mapping that ignores partial responses',
-    { mapping: { reportBatchItemFailures: false } },
-    'ignores partial responses',
-  ],
-])('synth warns about %s', (_, changes, text) => {
-  expect(warningsOf(setUpExistingApp(changes).stack)).toEqual([expect.stringContaining(text)])
+it('synth warns about too short a visibility timeout', () => {
+  const { stack } = setUpExistingApp({ queue: { visibilityTimeout: Duration.seconds(5) } })
+  expect(warningsOf(stack)).toEqual([expect.stringContaining('`visibilityTimeout` to at least 18 s')])
 })
 
 it('synth refuses a dead-letter queue that another queue shares', () => {
   const { stack, dead, template } = setUpExistingApp()
   new Queue(stack, 'Another', { deadLetterQueue: { queue: dead, maxReceiveCount: 3 } })
   expect(messageOf(template)).toContain("'Shop/Another/Resource' uses it too")
+})
+
+it('synth refuses a dead-letter queue that a queue of another stack shares', () => {
+  const { stack, dead, template } = setUpExistingApp()
+  const other = new Stack(stack.node.root, 'Other')
+  new Queue(other, 'Another', { deadLetterQueue: { queue: dead, maxReceiveCount: 3 } })
+  expect(messageOf(template)).toContain("'Other/Another/Resource' uses it too")
+})
+
+it('synth accepts a copy of the stack, whose queues have the same logical IDs', () => {
+  const { stack } = setUpExistingApp()
+  const copy = new Stack(stack.node.root, 'Staging')
+  new Queue(copy, 'Mine', { deadLetterQueue: { queue: new Queue(copy, 'Dead'), maxReceiveCount: 250 } })
+  expect(warningsOf(stack)).toEqual([])
 })
 
 it('synth refuses a mapping that is added after the consumer', () => {

@@ -6,13 +6,18 @@ import { OutboxConsumer } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { shipping } from '../../support/cdk/defined-consumer.js'
-import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { messageOf, synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { existingConsumer, setUpExistingApp } from './set-up-existing-app.js'
 
 it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
   ['`queue` without `rule`', { consumer: { rule: undefined } }, '`rule` with `queue`'],
   ['`rule` without `queue`', { consumer: { queue: undefined } }, '`queue` with `rule`'],
   ['`filter` with `rule`', { consumer: { filter: { data: { a: [1] } } } }, 'no `filter` with `rule`'],
+  [
+    'a target without a dead-letter queue',
+    { target: { deadLetterQueue: undefined } },
+    'has no dead-letter queue',
+  ],
 ])('synth rejects %s', (_, changes, text) => {
   expect(messageOf(() => setUpExistingApp(changes).template())).toContain(text)
 })
@@ -34,17 +39,12 @@ it.each<[string, Parameters<typeof setUpExistingApp>[0], string]>([
     { target: { message: RuleTargetInput.fromEventPath('$.detail.order') } },
     'changes the message',
   ],
-  [
-    'a target without a dead-letter queue',
-    { target: { deadLetterQueue: undefined } },
-    'has no dead-letter queue',
-  ],
 ])('synth warns about %s', (_, changes, text) => {
   expect(warningsOf(setUpExistingApp(changes).stack)).toEqual([expect.stringContaining(text)])
 })
 
 describe("a rule and a queue in the bus's stack, with the function in another", () => {
-  function warningsWith(
+  function errorsWith(
     undelivered: (consumer: OutboxConsumer, shared: Stack) => Queue | undefined,
     deadProps: QueueProps = {},
   ): string[] {
@@ -56,27 +56,27 @@ describe("a rule and a queue in the bus's stack, with the function in another", 
     const queue = new Queue(shared, 'Queue', { fifo, deadLetterQueue: { queue: dead, maxReceiveCount: 250 } })
     const rule = new Rule(shared, 'Rule', { eventBus, eventPattern: { source: ['orders'] } })
     const handler = handlerFunction(service)
-    const props = { eventBus, source: 'orders', handler, queue, rule }
+    const props = { eventBus, source: 'orders', handler, queue, rule, monitoring: {} }
     const consumer = new OutboxConsumer(service, 'Consumer', existingConsumer, props)
     const messageGroupId = fifo ? 'all' : undefined
     rule.addTarget(new SqsQueue(queue, { messageGroupId, deadLetterQueue: undelivered(consumer, shared) }))
-    return warningsOf(service).filter((text) => text.includes('ownRuleUndelivered'))
+    return synthErrorsOf(service)
   }
 
   it("gets advice that synthesises: the consumer's dead-letter queue", () => {
-    expect(warningsWith(() => undefined)).toEqual([
+    expect(errorsWith(() => undefined)).toEqual([
       expect.stringContaining('deadLetterQueue: consumer.deadLetterQueue'),
     ])
-    expect(warningsWith((consumer) => consumer.deadLetterQueue)).toEqual([])
+    expect(errorsWith((consumer) => consumer.deadLetterQueue)).toEqual([])
   })
 
   it.each([{ fifo: true }, { encryption: QueueEncryption.KMS }])(
     'needs a queue of its own if EventBridge cannot send to that one: %j',
     (props) => {
-      expect(warningsWith(() => undefined, props)).toEqual([
+      expect(errorsWith(() => undefined, props)).toEqual([
         expect.stringContaining("a standard queue in the stack 'Events'"),
       ])
-      expect(warningsWith((_, shared) => new Queue(shared, 'Undelivered'), props)).toEqual([])
+      expect(errorsWith((_, shared) => new Queue(shared, 'Undelivered'), props)).toEqual([])
     },
   )
 })

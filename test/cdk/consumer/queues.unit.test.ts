@@ -7,7 +7,7 @@ import {
   setUpConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
-import { override, resource, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { override, resource, synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const QUEUES = ['OutboxShippingQueue', 'OutboxShippingDeadLetterQueue', 'OutboxShippingUndeliveredQueue']
 const defaultTemplate = setUpConsumerStack().template()
@@ -185,6 +185,14 @@ function deployedSettings({ stack, template: synthesise }: ConsumerStackSetup) {
 
 const oneWarningWith = (text: string): unknown[] => [expect.stringContaining(text)]
 
+it("synth fails if an override shortens the queue's retention below the retries", () => {
+  const { stack, consumer } = setUpConsumerStack()
+  override(consumer.queue, 'MessageRetentionPeriod', 600)
+  expect(synthErrorsOf(stack)).toEqual([
+    expect.stringMatching(/An aspect or an override .*`retry.giveUpAfter`/),
+  ])
+})
+
 describe("changing the handler's timeout after addConsumer", () => {
   it('updates the visibility timeout, if an aspect makes the change', () => {
     const setup = setUpConsumerStack()
@@ -203,13 +211,13 @@ describe("changing the handler's timeout after addConsumer", () => {
     expect(deployedSettings(setup)).toMatchObject({ visibility: 365, warnings: [] })
   })
 
-  it.each<[string, Duration, number]>([
-    ['visibilityTimeout', Duration.seconds(100), 100],
-    ['retention', Duration.hours(1), 360],
-  ])('warns when the given %s no longer fits', (prop, value, visibility) => {
-    const setup = setUpConsumerStack({ [prop]: value })
-    override(setup.consumer.handler, 'Timeout', 60)
-    expect(deployedSettings(setup)).toMatchObject({ visibility, warnings: oneWarningWith(`\`${prop}\``) })
+  it.each<[string, Duration]>([
+    ['visibilityTimeout', Duration.seconds(100)],
+    ['retention', Duration.hours(1)],
+  ])('fails when the given %s no longer fits', (prop, value) => {
+    const { stack, consumer } = setUpConsumerStack({ [prop]: value })
+    override(consumer.handler, 'Timeout', 60)
+    expect(synthErrorsOf(stack)).toEqual([expect.stringContaining(`\`${prop}\``)])
   })
 
   it('warns when the new timeout is only known at deployment', () => {

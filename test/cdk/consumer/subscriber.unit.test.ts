@@ -10,7 +10,7 @@ import {
   setUpConsumerStack,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
-import { resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { resource, setUpOutboxStack, synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { orderCancelled, orderPaid } from '../../support/events.js'
 
 const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
@@ -136,10 +136,16 @@ it.each([
   [{ migration: 'listen' }, false],
   [{ strictOrder: false }, true],
   [{ relay: { parallelizationFactor: 2 } }, true],
-] as const)('with %j, warns a FIFO consumer about its order: %s', (props, warns) => {
+] as const)('with %j, refuses a FIFO consumer, whose order it would break: %s', (props, isRefused) => {
   const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: false, ...props })
   outbox.addConsumer(allOrders, { handler: handlerFunction(stack), fifo: true })
-  expect(warningsOf(stack).join().includes('fifoWithoutStrictOrder')).toBe(warns)
+  expect(synthErrorsOf(stack)).toEqual(isRefused ? [expect.stringContaining('without `strictOrder`')] : [])
+})
+
+it("needs no `strictOrder` for a FIFO consumer of another service's events", () => {
+  const { stack, outbox } = setUpOutboxStack({ customEventBus: true, monitoring: false, strictOrder: false })
+  outbox.addConsumer(allOrders, { handler: handlerFunction(stack), fifo: true, sources: ['carrier'] })
+  expect(synthErrorsOf(stack)).toEqual([])
 })
 
 it('has a bus that keeps events for longer than it retries, so that none expires behind a failing one', () => {

@@ -17,7 +17,13 @@ it.each<[string, Parameters<typeof setUpConsumerStack>[0], number]>([
       const deadLetterQueue = { queue: new Queue(stack, 'Dead'), maxReceiveCount: 1000 }
       const queue = new Queue(stack, 'Own', { retentionPeriod: hours(12), deadLetterQueue })
       const eventPattern = { source: ['orders'] }
-      return { queue, rule: new Rule(stack, 'Rule', { eventPattern, targets: [new SqsQueue(queue)] }) }
+      return {
+        queue,
+        rule: new Rule(stack, 'Rule', {
+          eventPattern,
+          targets: [new SqsQueue(queue, { deadLetterQueue: new Queue(stack, 'Undelivered') })],
+        }),
+      }
     },
     3,
   ],

@@ -1,4 +1,4 @@
-import { App, type CfnResource, Stack } from 'aws-cdk-lib'
+import { App, CfnParameter, type CfnResource, Fn, Stack } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
 import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { CfnTopic, CfnTopicInlinePolicy, CfnTopicPolicy, Topic, TopicPolicy } from 'aws-cdk-lib/aws-sns'
@@ -6,7 +6,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { shipping } from '../../support/cdk/defined-consumer.js'
-import { warningsOf } from '../../support/cdk/outbox-stack.js'
+import { synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 function statementsOf(stack: Stack) {
   return Object.values<{ Type: string; Properties: { PolicyDocument: { Statement: object[] } } }>(
@@ -115,9 +115,27 @@ describe('a topic without a policy', () => {
   })
 })
 
-it('warns about a key that is set on a CfnTopic', () => {
-  const stack = new Stack(new App(), 'Shop')
-  const { ref } = new CfnTopic(stack, 'Alarms', { kmsMasterKeyId: 'alias/aws/sns' })
-  new TransactionalOutbox(stack, 'Outbox', { monitoring: { topic: Topic.fromTopicArn(stack, 'Topic', ref) } })
-  expect(warningsOf(stack)).toEqual([expect.stringContaining('topicKey')])
+describe('a key that is set on a CfnTopic', () => {
+  function setUpWithKey(kmsMasterKeyId: (stack: Stack) => string): Stack {
+    const stack = new Stack(new App(), 'Shop')
+    const { ref } = new CfnTopic(stack, 'Alarms', { kmsMasterKeyId: kmsMasterKeyId(stack) })
+    new TransactionalOutbox(stack, 'Outbox', {
+      monitoring: { topic: Topic.fromTopicArn(stack, 'Topic', ref) },
+    })
+    return stack
+  }
+
+  it("is refused if it is SNS's own", () => {
+    expect(synthErrorsOf(setUpWithKey(() => 'alias/aws/sns'))).toEqual([
+      expect.stringContaining('`alias/aws/sns`'),
+    ])
+  })
+
+  it.each<[string, (stack: Stack) => string]>([
+    ['is another key', () => 'alias/alarms'],
+    ['is a parameter', (stack) => new CfnParameter(stack, 'Key', { default: 'alias/aws/sns' }).valueAsString],
+    ['depends on a condition', () => Fn.conditionIf('IsLive', 'alias/alarms', 'alias/aws/sns').toString()],
+  ])('gets a warning if it %s', (_, key) => {
+    expect(warningsOf(setUpWithKey(key))).toEqual([expect.stringContaining('topicKey')])
+  })
 })

@@ -6,7 +6,7 @@ import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-o
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { shipping } from '../../support/cdk/defined-consumer.js'
-import { messageOf, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { messageOf, setUpOutboxStack, synthErrorsOf } from '../../support/cdk/outbox-stack.js'
 
 describe('validating the topic', () => {
   it('rejects a FIFO topic', () => {
@@ -57,14 +57,14 @@ describe("the topic's key", () => {
     expect(allWarnings(encrypted)).toEqual([])
   })
 
-  it.each<[string, (stack: Stack) => IKey]>([
-    ["SNS's own key", (stack) => Alias.fromAliasName(stack, 'Key', 'alias/aws/sns')],
-    [
-      'an imported key',
-      (stack) => Key.fromKeyArn(stack, 'Key', 'arn:aws:kms:eu-west-1:111122223333:key/8f0e3a4e-0000'),
-    ],
-  ])('warns that it cannot change the policy of %s', (_, masterKey) => {
-    expect(allWarnings(setUpTopic(masterKey))).toEqual([
+  it("refuses SNS's own key, which CloudWatch can never use", () => {
+    const { stack } = setUpTopic((scope) => Alias.fromAliasName(scope, 'Key', 'alias/aws/sns'))
+    expect(synthErrorsOf(stack)).toEqual([expect.stringMatching(/`alias\/aws\/sns`.*`masterKey`/)])
+  })
+
+  it('warns that it cannot change the policy of an imported key', () => {
+    const arn = 'arn:aws:kms:eu-west-1:111122223333:key/8f0e3a4e-0000'
+    expect(allWarnings(setUpTopic((stack) => Key.fromKeyArn(stack, 'Key', arn)))).toEqual([
       expect.stringContaining('[ack: serverless-outbox:topicKey]'),
     ])
   })

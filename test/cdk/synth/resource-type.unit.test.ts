@@ -3,7 +3,7 @@ import { Match, Template } from 'aws-cdk-lib/assertions'
 import { OUTBOX_INDEX, OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { shipping } from '../../support/cdk/defined-consumer.js'
-import { messageOf, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { messageOf, synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 import { secondCdk } from './second-cdk.js'
 
 type Cdk = typeof secondCdk
@@ -111,7 +111,7 @@ describe('an app with a second copy of aws-cdk-lib', () => {
     expect(messageOf(() => Template.fromStack(stack))).toContain('Add `OUTBOX_INDEX`')
   })
 
-  it('gets only a warning if it vouches for the table with `tableHas`', () => {
+  it('gets that error even if it vouches for the table with `tableHas`', () => {
     const stack = newStack(secondCdk)
     const table = newTable(secondCdk, stack, { timeToLiveAttribute: undefined })
     const outbox = new TransactionalOutbox(stack, 'Outbox', {
@@ -123,6 +123,8 @@ describe('an app with a second copy of aws-cdk-lib', () => {
       handler: newFunction(secondCdk, stack, 'Handler'),
       inbox: { table, tableHas: { timeToLive: true } },
     })
-    expect(warningsOf(stack)).toEqual(Array(2).fill(expect.stringContaining('The table needs time to live')))
+    expect(synthErrorsOf(stack)).toEqual(
+      Array(2).fill(expect.stringContaining('The table needs time to live')),
+    )
   })
 })

@@ -14,7 +14,7 @@ import {
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { setUpConsumerStack, TRANSACTIONAL } from '../../support/cdk/consumer-stack.js'
-import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { override, setUpOutboxStack, synthErrorsOf, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const { STRING, NUMBER } = AttributeType
 const pk = { name: 'pk', type: STRING }
@@ -45,9 +45,9 @@ describe('a table without a sort key', () => {
     ['a table of the app', (stack) => ({ table: tableV2(stack, { sortKey: undefined }) })],
     ['an imported table', (stack) => ({ table: imported(stack), tableHas })],
     ["the outbox's table", () => ({})],
-  ])('gives a warning that order is not kept, for %s', (_, props) => {
+  ])('gives no warning, for %s', (_, props) => {
     const { stack } = setUpOutboxStack((scope) => ({ keys, ...props(scope) }), ENV)
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/no sort key.*strictOrder.*noOrder/)])
+    expect(warningsOf(stack)).toEqual([])
   })
 })
 
@@ -148,6 +148,8 @@ describe('an index with less write capacity than its table', () => {
 })
 
 describe('an index key with another type than the outbox writes', () => {
+  const errorsFor = (make: (stack: Stack) => ITable) =>
+    synthErrorsOf(setUpOutboxStack((stack) => ({ table: make(stack) }), ENV).stack)
   const byExpiry = (type: AttributeType) => ({
     indexName: 'by-expiry',
     partitionKey: { name: 'customer', type: STRING },
@@ -160,36 +162,36 @@ describe('an index key with another type than the outbox writes', () => {
       'local',
       { localSecondaryIndexes: [{ indexName: 'by-expiry', sortKey: { name: 'expiresAt', type: STRING } }] },
     ],
-  ])('gives a warning for a %s index on the TTL attribute', (_, props) => {
-    expect(warningsFor((stack) => tableV2(stack, props))).toEqual([
-      expect.stringMatching(/`by-expiry` .*`expiresAt`.*stay PENDING.*indexKeyType/),
+  ])('is refused for a %s index on the TTL attribute', (_, props) => {
+    expect(errorsFor((stack) => tableV2(stack, props))).toEqual([
+      expect.stringMatching(/`by-expiry` .*`expiresAt`.*stay PENDING/),
     ])
   })
 
-  it("gives a warning for an inbox's table", () => {
+  it("is refused for an inbox's table", () => {
     const { stack } = setUpConsumerStack((scope) => ({
       ...TRANSACTIONAL,
       inbox: { table: tableV2(scope, { globalSecondaryIndexes: [byExpiry(STRING)] }) },
     }))
-    expect(warningsOf(stack)).toEqual([
+    expect(synthErrorsOf(stack)).toEqual([
       expect.stringMatching(/`by-expiry` .*`expiresAt`.*every message fails/),
     ])
   })
 
-  it("gives a warning for another of the outbox's attributes", () => {
+  it("is refused for another of the outbox's attributes", () => {
     const index = { indexName: 'by-time', partitionKey: { name: 'obPublishedAt', type: NUMBER } }
-    expect(warningsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [index] }))).toEqual([
+    expect(errorsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [index] }))).toEqual([
       expect.stringMatching(/`by-time` .*`obPublishedAt`/),
     ])
   })
 
-  it('gives no warning if the TTL attribute is a number', () => {
-    expect(warningsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [byExpiry(NUMBER)] }))).toEqual([])
+  it('is accepted if the TTL attribute is a number', () => {
+    expect(errorsFor((stack) => tableV2(stack, { globalSecondaryIndexes: [byExpiry(NUMBER)] }))).toEqual([])
   })
 })
 
 describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", (use) => {
-  function warningsFor(place: (stack: Stack) => string, stackProps: object = ENV): string[] {
+  function errorsFor(place: (stack: Stack) => string, stackProps: object = ENV): string[] {
     const imported = (stack: Stack) => {
       const tableArn = `arn:aws:dynamodb:${place(stack)}:table/stock`
       const tableStreamArn = 'arn:aws:dynamodb:eu-west-1:111122223333:table/stock/stream/2026'
@@ -206,7 +208,7 @@ describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", 
             }),
             stackProps,
           )
-    return warningsOf(stack)
+    return synthErrorsOf(stack)
   }
 
   it.each<[string, (stack: Stack) => string, RegExp]>([
@@ -217,27 +219,25 @@ describe.each(['outbox', 'inbox'])("an %s's table that is imported by its ARN", 
     [
       'account, in a Region that only the deployment knows',
       (stack) => `${new CfnParameter(stack, 'Region').valueAsString}:444455556666`,
-      /account 444455556666.*tableEnvironment/,
+      /account 444455556666/,
     ],
-  ])('gives a warning for another %s', (_, place, expected) => {
-    expect(warningsFor(place)).toEqual([expect.stringMatching(expected)])
+  ])('is refused for another %s', (_, place, expected) => {
+    expect(errorsFor(place)).toEqual([expect.stringMatching(expected)])
   })
 
-  it("gives no warning in the stack's own account and Region", () => {
-    expect(warningsFor(() => 'eu-west-1:111122223333')).toEqual([])
+  it("is accepted in the stack's own account and Region", () => {
+    expect(errorsFor(() => 'eu-west-1:111122223333')).toEqual([])
   })
 
   it.each(['*:111122223333', 'eu-west-1:*', 'eu-*-?:111122223333'])(
-    'gives no warning for the wildcards of `%s`, which match the stack',
+    'is accepted with the wildcards of `%s`, which match the stack',
     (place) => {
-      expect(warningsFor(() => place)).toEqual([])
+      expect(errorsFor(() => place)).toEqual([])
     },
   )
 
-  it('gives no warning if either side is a token', () => {
-    expect(warningsFor(() => 'us-east-1:444455556666', {})).toEqual([])
-    expect(warningsFor((stack) => `eu-west-1:${new CfnParameter(stack, 'Account').valueAsString}`)).toEqual(
-      [],
-    )
+  it('is accepted if either side is a token', () => {
+    expect(errorsFor(() => 'us-east-1:444455556666', {})).toEqual([])
+    expect(errorsFor((stack) => `eu-west-1:${new CfnParameter(stack, 'Account').valueAsString}`)).toEqual([])
   })
 })

@@ -74,7 +74,7 @@ it('keeps the order of a shuffled transaction through a crash, and through an un
 })
 
 it('lets a later event overtake a throttled one when strictOrder is off', async () => {
-  const { cloud, commit, handled } = await setUpCustomBus({ strictOrder: false })
+  const { cloud, commit, handled } = await setUpCustomBus({ OUTBOX_STRICT_ORDER: 'false' })
   cloud.faults.inject({ ...THROTTLE, entries: isEvent('a1'), times: 1 })
 
   await commit('a1', 'a2')

@@ -2,7 +2,7 @@ import { fileURLToPath } from 'node:url'
 import { Duration } from 'aws-cdk-lib'
 import { Code, Function as LambdaFunction, Runtime } from 'aws-cdk-lib/aws-lambda'
 import { defineConsumer } from 'serverless-outbox'
-import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import { override } from '../../support/cdk/outbox-stack.js'
 import { type OutboxCloudSetup, setUpOutboxCloud } from '../../support/cloud/outbox-cloud.js'
 import { thingHappened } from '../../support/events.js'
 
@@ -15,14 +15,20 @@ interface CustomBusSetup extends OutboxCloudSetup {
   readonly handled: (aggregateId: string) => string[]
 }
 
-/** Starts an outbox on a custom bus, with a FIFO consumer as well as the ledger's queue. Tests invoke each sweep. */
-export async function setUpCustomBus(props: TransactionalOutboxProps = {}): Promise<CustomBusSetup> {
+/**
+ * Starts an outbox on a custom bus, with a FIFO consumer as well as the ledger's queue. Tests invoke each sweep.
+ *
+ * @param relayVariables replace the relay's own, for settings that synth would refuse
+ */
+export async function setUpCustomBus(relayVariables: Record<string, string> = {}): Promise<CustomBusSetup> {
   const setup = await setUpOutboxCloud(
-    () => ({ customEventBus: true, sweeper: { interval: Duration.hours(1) }, monitoring: false, ...props }),
+    () => ({ customEventBus: true, sweeper: { interval: Duration.hours(1) }, monitoring: false }),
     {},
     // One shard, so that all aggregates are neighbours. Records are shuffled, but a transaction is not split.
     { streams: { shards: 1, delayedTransactions: 0 } },
     (stack, outbox) => {
+      for (const [name, value] of Object.entries(relayVariables))
+        override(outbox.relayFunction, `Environment.Variables.${name}`, value)
       const code = Code.fromAsset(
         fileURLToPath(new URL('../../support/cloud/logging-handler', import.meta.url)),
       )

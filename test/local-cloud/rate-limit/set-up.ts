@@ -93,7 +93,11 @@ function addOwnQueue(
   const eventPattern = { source: ['shop'], detailType: [type] }
   return {
     queue,
-    rule: new Rule(stack, 'OwnRule', { eventBus, eventPattern, targets: [new SqsQueue(queue)] }),
+    rule: new Rule(stack, 'OwnRule', {
+      eventBus,
+      eventPattern,
+      targets: [new SqsQueue(queue, { deadLetterQueue: new Queue(stack, 'Undelivered') })],
+    }),
   }
 }
 
