@@ -57,6 +57,11 @@ beforeAll(async () => {
   await cloud.clock.skip('20m')
 }, 240_000)
 
+it('only the consumers that could not retry in time give up without a last try', () => {
+  const wasTooLate = (name: string) => cloud.logLines(`Shop/${name}Function`).join().includes('RetryTooLate')
+  expect(CONSUMERS.filter(wasTooLate)).toEqual(['Paused', 'Throttled'])
+})
+
 it.each(CONSUMERS)('%s charges once for the event whose answer was lost', (consumer) => {
   expect(countCharges(consumer, 'first')).toBe(1)
 })
