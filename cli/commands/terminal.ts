@@ -13,6 +13,8 @@ export interface Terminal {
   readonly error: (line: string) => void
   /** Whether the output is closed, so that a command that only prints can stop. If absent, it never closes. */
   readonly isClosed?: () => boolean
+  /** Whether `error` goes to a file or a pipe, where lines of progress would only bury the messages. */
+  readonly isRedirected?: boolean
   /** Asks the user, and returns an empty answer if they cancel. Absent without an interactive terminal. */
   readonly ask?: (question: string) => Promise<string>
 }
@@ -76,6 +78,7 @@ export function processTerminal(
     error: (line) => write(stderr, `${line}\n`),
     isClosed: () => closed.has(stdout),
     isCut: () => isCut,
+    isRedirected: !stderr.isTTY,
     ...(stdin.isTTY && stderr.isTTY ? { ask: (question: string) => terminalQuestion(question) } : {}),
   }
 }
@@ -158,12 +161,12 @@ export async function confirmed(
 /** Milliseconds. */
 const INTERVAL = 5_000
 
-/** Reports progress on stderr, at most every five seconds. */
+/** Reports progress on stderr if that is a terminal, at most every five seconds. */
 export function progress(terminal: Terminal, clock: Clock): (line: () => string) => void {
   let printedAt = clock.now()
   return (line) => {
     const now = clock.now()
-    if (now - printedAt < INTERVAL) return
+    if (terminal.isRedirected || now - printedAt < INTERVAL) return
     printedAt = now
     terminal.error(printable(line()))
   }

@@ -2,7 +2,13 @@ import { PassThrough, Writable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
 import { withOutbox } from '../../commands/shared/with-outbox.js'
-import { confirmed, escapingTerminal, processTerminal, terminalQuestion } from '../../commands/terminal.js'
+import {
+  confirmed,
+  escapingTerminal,
+  processTerminal,
+  progress,
+  terminalQuestion,
+} from '../../commands/terminal.js'
 
 /** Like a process's stdout, this stream stays usable after an error, and emits each error. */
 class Output extends Writable {
@@ -36,6 +42,19 @@ function setUp() {
 }
 
 const failure = (code: string): NodeJS.ErrnoException => Object.assign(new Error(code), { code })
+
+it.each([
+  ['a terminal', true, ['half\n']],
+  ['a file', undefined, []],
+])('`progress` prints only to a terminal: stderr is %s', (_, isTTY, lines) => {
+  const stderr = Object.assign(new Output(), { isTTY })
+  const terminal = escapingTerminal(processTerminal({ stdin: {}, stdout: new Output(), stderr }, vi.fn()))
+  let now = 0
+  const report = progress(terminal, { now: () => now, sleep: async () => undefined })
+  now = 5_000
+  report(() => 'half')
+  expect(stderr.lines).toEqual(lines)
+})
 
 describe('processTerminal', () => {
   it('writes results to stdout and messages to stderr', () => {
