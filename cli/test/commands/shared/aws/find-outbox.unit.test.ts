@@ -130,6 +130,31 @@ describe('findOutbox', () => {
     })
   })
 
+  it('ignores the variables if --table names another table than they do', async () => {
+    vi.stubEnv('OUTBOX_TABLE_NAME', 'production')
+    vi.stubEnv('OUTBOX_EVENT_BUS_ARN', 'arn:production')
+    expect((await find({}, { table: 'staging' })).eventBusArn).toBeUndefined()
+    expect((await find({}, { table: 'production' })).eventBusArn).toBe('arn:production')
+    vi.stubEnv('OUTBOX_TABLE_NAME', '')
+    expect((await find({}, { table: 'staging' })).eventBusArn).toBe('arn:production')
+  })
+
+  it.each([
+    ['--table', { table: 'staging' }],
+    ['--relay-mapping', { relayMapping: 'staging' }],
+    ['--dead-letter-queue', { deadLetterQueue: 'staging' }],
+    ['--redrive-queue', { redriveQueue: 'staging' }],
+    ['--relay-failure-queue', { relayFailureQueue: 'staging' }],
+  ])('refuses %s for a part that the outbox in OUTBOX_STACK does not have', async (flag, part) => {
+    const found = find({ Shop: functionsOf('Shop-Outbox-1') }, { stack: 'Shop', isStackImplied: true, ...part })
+    await expect(found).rejects.toThrow(`${flag} may name a part of another outbox than the one in OUTBOX_STACK (Shop)`)
+  })
+
+  it("accepts OUTBOX_STACK with that outbox's table, and with any bus", async () => {
+    const options = { stack: 'Shop', isStackImplied: true, table: 'table', bus: 'other' } as const
+    expect(await find({ Shop: functionsOf('Shop-Outbox-1') }, options)).toMatchObject({ eventBusArn: 'other' })
+  })
+
   it("takes the outbox's name from --outbox when there is no stack", async () => {
     expect((await find({}, { table: 'table', outbox: 'Shop-Orders' })).name).toBe('Shop-Orders')
     vi.stubEnv('OUTBOX_NAME', 'Shop-Stock')
