@@ -1,6 +1,7 @@
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { groupBy, sortWithinGroups } from '../../../lib/util/collections.js'
+import { dueTime } from '../shared/events/due-time.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
 import type { EventFacts } from '../shared/outcomes/outcome.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
@@ -21,6 +22,7 @@ export function toCheckedEvent(row: PublishedEvent): CheckedEvent {
     aggregateId: row.aggregateId,
     occurredAt: row.occurredAt,
     publishedAt: row.publishedAt,
+    dueAt: dueTime(row.occurredAt, metadata),
     mayBeForeign: row.mayBeForeign,
     status: 'published',
     position: positionIn(metadata),

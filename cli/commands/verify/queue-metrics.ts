@@ -1,16 +1,23 @@
 // Detects other code that takes a consumer's messages.
 //
 // `createConsumer` reports every message in a metric, and SQS counts every receive and deletion. This file matches the two
-// minute by minute. If both receives and deletions are left over, some messages never reached `createConsumer`.
+// minute by minute, or by longer periods for an old span. If both receives and deletions are left over, some messages
+// never reached `createConsumer`.
 
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
-import { type Datapoint, ownMetric, queueMetric, readMetrics, sumValues } from '../shared/aws/metrics.js'
+import {
+  type Datapoint,
+  ownMetric,
+  queueMetric,
+  readMetrics,
+  shortestPeriod,
+  sumValues,
+} from '../shared/aws/metrics.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Span } from '../shared/rows/retention-periods.js'
 import type { VerifyContext } from './options.js'
 
-const MINUTE = 60_000
 /** A FIFO message that fails, or gets no turn, holds back the rest of its batch, without a report. */
 const FIFO_BATCH = 10
 
@@ -29,12 +36,13 @@ export async function readQueueMetrics(
   { name, queueUrl, isFifo }: Pick<Consumer, 'name' | 'queueUrl' | 'isFifo'>,
   span: Span,
 ): Promise<QueueMetrics> {
-  const [from, to] = [Math.floor(span.from / MINUTE) * MINUTE, Math.min(span.to, clock.now())]
+  const period = shortestPeriod(span.from, clock.now())
+  const [from, to] = [Math.floor(span.from / period) * period, Math.min(span.to, clock.now())]
   if (from > to) return { hasReports: false, hasUnreported: false, hasReceives: false }
   const queue = queueName(queueUrl)
   const { received, deleted, handled, duplicate, ignored, held, failed, dead } = await readMetrics(
     clients,
-    { from: from - MINUTE, to: to + MINUTE },
+    { from: from - period, to: to + period, period },
     {
       received: queueMetric(queue, 'NumberOfMessagesReceived', 'Sum'),
       deleted: queueMetric(queue, 'NumberOfMessagesDeleted', 'Sum'),
@@ -51,25 +59,30 @@ export async function readQueueMetrics(
     at,
     value: value * (isFifo ? FIFO_BATCH : 1),
   }))
-  // A receive can count in the minute before the span: its poll begins before the event is marked as published.
+  // A receive can count in the period before the span: its poll begins before the event is marked as published.
   const receives = received.filter(({ at }) => at <= to)
   const deletions = deleted.filter(({ at }) => at >= from && at <= to)
   // Either alone has other causes. A crash adds receives. A FIFO retry adds deletions, and so does a dropped response.
   const hasUnreported =
-    countUnreported(receives, [...done, ...stayed]) > 0 && countUnreported(deletions, [...done, ...dead]) > 0
+    countUnreported(receives, [...done, ...stayed], period) > 0 &&
+    countUnreported(deletions, [...done, ...dead], period) > 0
   return { hasReports: done.length + stayed.length > 0, hasUnreported, hasReceives: sumValues(receives) > 0 }
 }
 
-/** What is left of SQS's counts once each report has explained one. The two can be a minute apart. */
-export function countUnreported(counts: readonly Datapoint[], reports: readonly Datapoint[]): number {
+/** What is left of SQS's counts once each report has explained one. The two can be a period apart. */
+export function countUnreported(
+  counts: readonly Datapoint[],
+  reports: readonly Datapoint[],
+  period: number,
+): number {
   const unused = new Map<number, number>()
   for (const { at, value } of reports) unused.set(at, (unused.get(at) ?? 0) + value)
   let total = 0
   for (const { at, value } of counts.toSorted((a, b) => a.at - b.at)) {
     let rest = value
-    for (const minute of [at - MINUTE, at, at + MINUTE]) {
-      const available = unused.get(minute) ?? 0
-      unused.set(minute, Math.max(0, available - rest))
+    for (const start of [at - period, at, at + period]) {
+      const available = unused.get(start) ?? 0
+      unused.set(start, Math.max(0, available - rest))
       rest = Math.max(0, rest - available)
     }
     total += rest

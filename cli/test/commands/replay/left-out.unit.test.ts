@@ -15,6 +15,7 @@ function classify({
     event: {
       type: 'Placed',
       publishedAt: NOW - DAY,
+      occurredAt: new Date(event?.publishedAt ?? NOW - DAY).toISOString(),
       detail: {
         metadata: {
           eventId: 'e',

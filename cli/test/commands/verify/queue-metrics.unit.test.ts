@@ -1,3 +1,4 @@
+import type { GetMetricDataCommand } from '@aws-sdk/client-cloudwatch'
 import { expect, it } from 'vitest'
 import { countUnreported, readQueueMetrics } from '../../../commands/verify/queue-metrics.js'
 
@@ -13,7 +14,7 @@ it.each<[string, number[], number[], number]>([
   ['one of two messages in a minute is taken', [2], [1], 1],
   ['many failures were reported long before', [0, 0, 0, 2], [50, 0, 0, 1], 1],
 ])('counts the messages without a report if %s', (_, deleted, reports, expected) => {
-  expect(countUnreported(perMinute(deleted), perMinute(reports))).toBe(expected)
+  expect(countUnreported(perMinute(deleted), perMinute(reports), 60_000)).toBe(expected)
 })
 
 // The span is the second and the third minute.
@@ -44,3 +45,22 @@ it.each<[string, Record<string, number[]>, boolean, boolean?]>([
     hasUnreported,
   })
 })
+
+it.each([
+  [13, 60],
+  [20, 300],
+  [70, 3_600],
+])(
+  'reads a span from %i days ago in periods of %i seconds, which CloudWatch still has',
+  async (days, seconds) => {
+    const periods = new Set<number | undefined>()
+    const send = async ({ input }: GetMetricDataCommand) => {
+      for (const { MetricStat } of input.MetricDataQueries ?? []) periods.add(MetricStat?.Period)
+      return {}
+    }
+    const context = { clients: { cloudWatch: { send } }, clock: { now: () => days * 86_400_000 } }
+    const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo: false }
+    await readQueueMetrics(context as never, consumer, { from: 0, to: 86_400_000 })
+    expect([...periods]).toEqual([seconds])
+  },
+)

@@ -1,0 +1,49 @@
+// `verify` fails if a part of its range is too old to check, because events may have been lost in that part.
+
+import { inlineCommand } from '../printed-command.js'
+import { hasArchive } from '../shared/aws/archive.js'
+import { readBacklog } from '../shared/consumers/queue-backlog.js'
+import { MAX_BACKLOG_MS } from '../shared/consumers/queue-cutoff.js'
+import { isoTime, plural } from '../text.js'
+import type { VerifyContext } from './options.js'
+import type { ReconciledConsumer } from './reconciler.js'
+
+/**
+ * One error for the rows that have left the table, and one for each consumer whose records do not go back far enough.
+ *
+ * @param keptSince set if the range has events that have left the table
+ */
+export async function describeOutOfReach(
+  context: VerifyContext,
+  keptSince: number | undefined,
+  reconciled: readonly ReconciledConsumer[],
+): Promise<string[]> {
+  const errors = keptSince === undefined ? [] : [describeGoneRows(context, keptSince)]
+  for (const one of reconciled) {
+    const { tooOld } = one.tally
+    if (tooOld === undefined || (await mayBeWaiting(context, one, tooOld.from))) continue
+    errors.push(
+      `${one.consumer.name} has no record of ${plural(tooOld.events, 'event')} from up to ${isoTime(tooOld.to)}, and that is too long ago to prove a loss. Use a later --since`,
+    )
+  }
+  return errors
+}
+
+function describeGoneRows({ outbox }: VerifyContext, keptSince: number): string {
+  const replay = inlineCommand('replay --to <consumer> --subscribed --since <time>')
+  const archive = hasArchive(outbox)
+    ? `, or send the archived events that a consumer lacks with ${replay}`
+    : ''
+  return `Events from before ${isoTime(keptSince)} may have left the table, so they were not checked. Use a later --since${archive}`
+}
+
+/** With a short `keepDeadLettersFor`, an event can still be queued when it is already too old to check. */
+async function mayBeWaiting(
+  context: VerifyContext,
+  consumer: ReconciledConsumer,
+  publishedAt: number,
+): Promise<boolean> {
+  if (context.clock.now() - publishedAt > MAX_BACKLOG_MS) return false
+  const backlog = await readBacklog(context, consumer).catch(() => undefined)
+  return backlog !== undefined && backlog.queued > 0
+}
