@@ -1,0 +1,37 @@
+import { inlineCommand } from '../printed-command.js'
+import { hasArchive } from '../shared/aws/archive.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import type { Consumer } from '../shared/deployment/consumer.js'
+import { parseRetention, type Span } from '../shared/rows/retention-periods.js'
+import { isoTime, shellWord } from '../text.js'
+
+/** An event is published before its message is sent, and messages expire until the consumer has caught up. Milliseconds. */
+const MARGIN = 3_600_000
+
+/**
+ * Says that a consumer's queue has deleted messages during a pause, and which command sends their events again.
+ *
+ * @param expired when those messages were sent
+ */
+export function describeLoss(
+  { name, inbox, foreignStack }: Pick<Consumer, 'name' | 'inbox' | 'foreignStack'>,
+  outbox: OutboxResources | undefined,
+  expired: Span,
+  now: number,
+): string {
+  const publisher = foreignStack === undefined ? outbox : undefined
+  const from = expired.from - MARGIN
+  const isArchived =
+    publisher !== undefined &&
+    hasArchive(publisher) &&
+    from < now - (parseRetention(publisher.environment) ?? 0)
+  const [consumer, since] = [shellWord(name), `--since ${isoTime(from)}`]
+  // `verify` reads only the table, and needs an inbox. Without one, a replay must end where the queue still has the events.
+  const until = inbox === undefined ? ` --until ${isoTime(expired.to + MARGIN)}` : ''
+  const words =
+    isArchived || inbox === undefined
+      ? `replay --to ${consumer} --subscribed ${since}${until}`
+      : `verify --resend --consumer ${consumer} ${since}`
+  const command = publisher ? inlineCommand(words) : `${inlineCommand(words, {})} with the publisher's stack`
+  return `The pause outlasted the queue of ${name}, so SQS has deleted any events from before ${isoTime(expired.to)}. Once the queue is empty, send them with ${command}`
+}

@@ -1,0 +1,33 @@
+import { expect, it } from 'vitest'
+import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { describeLoss } from '../../../commands/pause/expired-messages.js'
+
+const DAY = 86_400_000
+const NOW = Date.parse('2026-11-30T12:00:00Z')
+const EXPIRED = { from: NOW - 20 * DAY, to: NOW - 14 * DAY }
+const SINCE = '--since 2026-11-10T11:00:00.000Z'
+
+const withArchive = (days: number) => ({
+  [ENVIRONMENT.archiveBucket]: 'bucket',
+  [ENVIRONMENT.retentionSeconds]: String(days * 86_400),
+})
+
+it.each([
+  ['the table still has them', {}, withArchive(30), `verify --resend --consumer Mail ${SINCE}\``],
+  ['they have moved to the archive', {}, withArchive(7), `replay --to Mail --subscribed ${SINCE}\``],
+  [
+    'the consumer has no inbox',
+    { inbox: undefined },
+    {},
+    `--subscribed ${SINCE} --until 2026-11-16T13:00:00.000Z`,
+  ],
+  [
+    "they are another service's",
+    { foreignStack: 'Shop' },
+    withArchive(7),
+    `verify --resend --consumer Mail ${SINCE}\` with the publisher's stack`,
+  ],
+])('names the command that sends the deleted events if %s', (_, consumer, environment, command) => {
+  const mail = { name: 'Mail', inbox: {}, ...consumer }
+  expect(describeLoss(mail as never, { environment } as never, EXPIRED, NOW)).toContain(command)
+})
