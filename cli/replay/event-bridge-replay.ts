@@ -94,6 +94,10 @@ export interface EventBridgeArchive {
   readonly arn: string
   readonly eventCount: number
   readonly bytes: number
+  /** Milliseconds since the epoch. */
+  readonly createdAt: number
+  /** How long it keeps an event, in milliseconds. */
+  readonly retention: number
 }
 
 /**
@@ -131,6 +135,15 @@ export async function eventBridgeArchive(
     ArchiveArn = '',
     EventCount = 0,
     SizeBytes = 0,
+    CreationTime,
+    RetentionDays = 0,
   } = await client.send(new DescribeArchiveCommand({ ArchiveName: only }))
-  return { name: only, arn: ArchiveArn, eventCount: EventCount, bytes: SizeBytes }
+  return {
+    name: only,
+    arn: ArchiveArn,
+    eventCount: EventCount,
+    bytes: SizeBytes,
+    createdAt: CreationTime?.getTime() ?? 0,
+    retention: RetentionDays * 86_400_000 || Number.POSITIVE_INFINITY,
+  }
 }

@@ -27,13 +27,15 @@ It exits with 1 if something failed, if it refused or stopped early, and in thes
 | command | also exits with 1 if |
 | --- | --- |
 | \`doctor\` | it finds a \`problem\`, such as a pause; a \`warning\` or a consumer's backlog does not count |
-| \`verify\` | an event is missing and was not resent, a consumer could not be checked, or other code took its messages |
+| \`verify\` | an event is missing and was not resent, a consumer could not be checked, other code took its messages, or a part of the range is too old to check |
 | \`list --consumer\` | it found no dead letter, but could not read the whole queue or bucket |
 | \`show\`, \`orphans\`, \`replay --event\` | it does not find the event |
 | \`redrive\` | an event that you named by ID is skipped or missing, or its copy in the DLQ could not be deleted |
 | \`redrive --consumer\`, \`drop\` | a selected event was skipped, is missing, may be hidden in SQS, or was sent out of order |
 | \`pause\`, \`resume\` | AWS does not report the new state of an event source mapping or schedule within five minutes |
+| \`resume\` | the pause outlasted the consumer's queue; the consumer is still started |
 | \`replay\` | an event failed, even with \`--skip-failing\` |
+| \`replay\`, \`archive\` | events of the range may have expired; the command first does what it can |
 | \`recover\` | it could not bring everything back |
 | \`takeover\` | the Region in \`--from\` has no events to take over |
 | \`erase\` | its report says \`not reached\`: an event was not erased, or may still reach a handler |

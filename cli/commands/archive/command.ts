@@ -9,7 +9,9 @@ import {
 } from '../filter-options.js'
 import { runQuery } from '../frame.js'
 import { withOperateOptions } from '../options.js'
-import type { ExitCode, Terminal } from '../terminal.js'
+import type { AwsClients } from '../shared/aws/clients.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
+import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { jsonText } from '../text.js'
 import type { ArchiveOptions, CatOptions } from './options.js'
 
@@ -71,7 +73,10 @@ export async function listArchive(options: LsOptions, terminal: Terminal): Promi
   return withOutbox(
     options,
     terminal,
-    (clients, outbox) => runQuery(listObjects(clients, outbox, options), listingReport, options, terminal),
+    async (clients, outbox) => {
+      const code = await runQuery(listObjects(clients, outbox, options), listingReport, options, terminal)
+      return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
+    },
     { usesKeys: false },
   )
 }
@@ -84,8 +89,25 @@ export async function printArchive(options: CatOptions, terminal: Terminal): Pro
   return withOutbox(
     options,
     terminal,
-    (clients, outbox, resolved) =>
-      runQuery(readEvents(clients, outbox, resolved, print), () => [], options, terminal),
+    async (clients, outbox, resolved) => {
+      const code = await runQuery(readEvents(clients, outbox, resolved, print), () => [], options, terminal)
+      return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
+    },
     { usesKeys: false },
   )
+}
+
+/** Both commands show what is left of their range, and then fail if a part of it is gone. */
+async function reportDeletedEvents(
+  clients: AwsClients,
+  outbox: OutboxResources,
+  range: FilterOptions,
+  terminal: Terminal,
+): Promise<ExitCode | undefined> {
+  const { createDeployment } = await import('../shared/deployment/deployment.js')
+  const { describeDeletedEvents } = await import('../shared/rows/deleted-events.js')
+  const message = await describeDeletedEvents(createDeployment(clients, outbox), range, systemClock.now())
+  if (message === undefined) return undefined
+  terminal.error(message)
+  return EXIT_CODE.failed
 }

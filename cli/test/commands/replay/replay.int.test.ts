@@ -236,9 +236,19 @@ describe('a replay of the archive', () => {
     ).toEqual(['a', 'b'])
   })
 
-  it('warns about events that an inbox may have forgotten', async () => {
-    const ran = await runReplay({ since: '2026-01-01T00:00:00.000Z', until: '2026-01-02T00:00:00.000Z' })
-    expect(ran.error).toContain('WARNING: there may be events older than 35 days')
+  it('needs --include-old if it has an event that an inbox may have forgotten, and only then', async () => {
+    const hour = '2026-01-01T09'
+    await putArchiveObject(hour, '1', archivedThing('f1', 'forgotten', `${hour}:00:00.000Z`))
+    const options = { since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, includeOld: undefined }
+
+    const refused = await runReplay(options)
+    expect(refused).toMatchObject({ code: 1, error: expect.stringContaining('add --include-old') })
+    expect(await runReplay({ ...options, dryRun: true })).toMatchObject({
+      code: 0,
+      error: expect.stringContaining('some events are older than 35 d'),
+    })
+    expect(await runReplay({ ...options, type: ['Other'] })).toMatchObject({ code: 0 })
+    expect(replayedIds('forgotten')).toEqual([])
   })
 
   it('stops before an invalid line and names it, or skips it with --skip-malformed', async () => {

@@ -84,7 +84,7 @@ describe('a replay that stops early', () => {
     const all = await archiveEvents('2026-11-05T09', 'interrupted', 60)
     const ran = await replayUntilSignal('SIGINT', '2026-11-05T09', 'interrupted', 15)
     expect(ran.code).toBe(1)
-    const [, id = ''] = /outbox replay --resume (\S+) --local/.exec(ran.error) ?? []
+    const [, id = ''] = /outbox replay --resume (\S+) --include-old --local/.exec(ran.error) ?? []
     const sentBefore = replayedIds('interrupted').length
     expect(sentBefore).toBeLessThan(60)
     expect(await recordOf(id)).toMatchObject({ state: 'interrupted', progress: { sent: sentBefore } })
