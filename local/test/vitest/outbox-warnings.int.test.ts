@@ -14,7 +14,7 @@ import { writeAssembly } from '../support/write-assembly.js'
 const pathOf = (path: string): string => fileURLToPath(new URL(`../../../${path}`, import.meta.url))
 
 const HANDLER = `exports.handler = async ({ code }) => {
-  process.emitWarning('A mistake', { type: 'OutboxWarning', code })
+  process.emitWarning('A mistake, ' + code, { type: 'OutboxWarning', code })
   await new Promise((resolve) => setImmediate(resolve))
 }`
 
