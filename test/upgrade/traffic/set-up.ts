@@ -7,6 +7,7 @@ import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
 import { App, Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, Table } from 'aws-cdk-lib/aws-dynamodb'
 import { Code } from 'aws-cdk-lib/aws-lambda'
+import { Topic } from 'aws-cdk-lib/aws-sns'
 import * as library from 'serverless-outbox'
 import * as constructs from 'serverless-outbox/cdk'
 import { expect, onTestFinished, vi } from 'vitest'
@@ -24,7 +25,7 @@ import {
   releaseModules,
 } from '../../support/earlier-releases.js'
 import { define, type Request } from './definitions.js'
-import type { UpgradedStack } from './stacks.js'
+import type { PropsOf, UpgradedStack } from './stacks.js'
 
 interface Command {
   readonly run: typeof run
@@ -57,15 +58,16 @@ export const released: Version = {
 }
 
 /** The consumer `Ledger` is in a second stack, so the upgrade also has to keep the first one's exports. */
-function synthesise(version: Version, props: constructs.TransactionalOutboxProps): string {
+function synthesise(version: Version, propsOf: PropsOf): string {
   const { TransactionalOutbox, RateLimit } = version.constructs
   const { ledger, mail, totals } = define(version.library)
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
-  const outbox = new TransactionalOutbox(shop, 'Outbox', props)
+  const outbox = new TransactionalOutbox(shop, 'Outbox', propsOf(new Topic(shop, 'Alarms')))
   const effects = new Table(shop, 'Effects', {
     partitionKey: { name: 'pk', type: AttributeType.STRING },
     sortKey: { name: 'sk', type: AttributeType.STRING },
+    timeToLiveAttribute: 'expiresAt',
   })
   const functionOf = (stack: Stack, ROLE: string) => {
     const handler = handlerFunction(stack, `${ROLE}Function`, {
@@ -80,7 +82,7 @@ function synthesise(version: Version, props: constructs.TransactionalOutboxProps
   }
   outbox.grantReadWrite(functionOf(shop, 'Writer'))
   outbox.addConsumer(ledger, { handler: functionOf(team, 'Ledger') })
-  outbox.addConsumer(totals, { handler: functionOf(shop, 'Totals'), fifo: true })
+  outbox.addConsumer(totals, { handler: functionOf(shop, 'Totals'), fifo: true, inbox: { table: effects } })
   const rateLimit = new RateLimit(shop, 'Provider', { events: 2, per: Duration.seconds(1) })
   outbox.addConsumer(mail, { handler: functionOf(shop, 'Mail'), rateLimit })
   // The local cloud gives out only the credentials of functions.
@@ -89,12 +91,8 @@ function synthesise(version: Version, props: constructs.TransactionalOutboxProps
 }
 
 /** Deploys the stack with the last release, in a local cloud that enforces IAM. It stops with the test. */
-export async function setUpReleasedApp({ props, upgradeSteps }: UpgradedStack) {
-  const assemblies = new Map([
-    [released, synthesise(released, props)],
-    [today, synthesise(today, { ...props, ...upgradeSteps })],
-  ])
-  const cloud = await startEnforcedCloud({ assembly: assemblies.get(released) })
+export async function setUpReleasedApp(stack: UpgradedStack) {
+  const cloud = await startEnforcedCloud({ assembly: synthesise(released, stack.released) })
   const documents = DynamoDBDocument.from(new DynamoDBClient(cloud.clientConfig))
   const sqs = new SQSClient(cloud.clientConfig)
   onTestFinished(async () => {
@@ -102,19 +100,19 @@ export async function setUpReleasedApp({ props, upgradeSteps }: UpgradedStack) {
     await cloud.stop()
     for (const client of [documents, sqs]) client.destroy()
   })
-  for (const { systemClock } of assemblies.keys()) {
+  for (const { systemClock } of [released, today]) {
     vi.spyOn(systemClock, 'now').mockImplementation(cloud.clock.now)
     vi.spyOn(systemClock, 'sleep').mockImplementation((duration) => cloud.clock.advance(duration))
   }
   let deployed = released
   /** The requests by the IDs of their events. */
-  const written = new Map<unknown, Request>()
+  const written = new Map<unknown, Request & { readonly writtenAt: number }>()
 
   /** Returns the event's ID. */
   async function write(request: Request): Promise<unknown> {
     const result = await cloud.invoke('Shop/WriterFunction', request)
     if (result.kind !== 'success') expect.unreachable(JSON.stringify(result))
-    written.set(result.payload, request)
+    written.set(result.payload, { ...request, writtenAt: cloud.clock.now() })
     return result.payload
   }
 
@@ -124,11 +122,13 @@ export async function setUpReleasedApp({ props, upgradeSteps }: UpgradedStack) {
   return {
     cloud,
     written,
+    writtenSince: (time: number) => [...written.values()].filter(({ writtenAt }) => writtenAt >= time).length,
     write,
     /** Each change of a resource waits for one event, and runs while the next one is written. */
-    async deployUnderTraffic(version: Version) {
+    async deployUnderTraffic(version: Version, propsOf: PropsOf) {
+      const assembly = synthesise(version, propsOf)
       let running = writeNext()
-      const changes = await cloud.deploy(assemblies.get(version), {
+      const changes = await cloud.deploy(assembly, {
         onChange: async ({ type }) => {
           if (/^AWS::(CloudWatch|Logs)::/.test(type)) return
           await running
@@ -136,6 +136,10 @@ export async function setUpReleasedApp({ props, upgradeSteps }: UpgradedStack) {
         },
       })
       await running
+      if (version !== deployed)
+        expect(changes).toContainEqual(
+          expect.objectContaining({ logicalId: cloud.logicalId('Shop/WriterFunction'), action: 'updated' }),
+        )
       deployed = version
       return changes
     },

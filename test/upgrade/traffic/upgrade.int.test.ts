@@ -4,25 +4,26 @@
 import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { CONSUMERS, type Request } from './definitions.js'
-import { type ReleasedApp, released, setUpReleasedApp, today } from './set-up.js'
-import { STACKS } from './stacks.js'
+import { type ReleasedApp, released, setUpReleasedApp, today, type Version } from './set-up.js'
+import { type PropsOf, STACKS } from './stacks.js'
 
 useShortPolls()
 
 const MINUTE = 60_000
+const DAY = 1_440 * MINUTE
 const HOLDS_DATA = /^AWS::(DynamoDB::(Global)?Table|S3::Bucket|SQS::Queue)$/
 
 /** Returns the last request and its event's ID. Each aggregate's name begins with `round`. */
-async function leaveWork({ cloud, write, queued }: ReleasedApp, round: string) {
+async function leaveWork({ cloud, write, queued, effectsOf }: ReleasedApp, round: string) {
   const first = (name: string, more?: Partial<Request>) =>
     write({ aggregateId: `${round}-${name}`, aggregateVersion: 1, ...more })
   const inMinutes = (minutes: number) => cloud.clock.now() + minutes * MINUTE
   const putEvents = { service: 'events', operation: 'PutEvents', kind: 'partial', entries: [0] } as const
 
-  // After a week, the dead letters are in the consumers' buckets, and the event is in the archive.
+  // After two weeks, the dead letters are in the consumers' buckets. The event is in the archive, if there is one.
   await first('kept', { rejectedUntil: inMinutes(5) })
   await cloud.clock.advance('1m')
-  await cloud.clock.skip('9d')
+  await cloud.clock.skip('15d')
   expect(await queued()).toEqual({})
 
   const repair = cloud.faults.inject({ ...putEvents, code: 'MalformedDetail' })
@@ -50,6 +51,7 @@ async function leaveWork({ cloud, write, queued }: ReleasedApp, round: string) {
     OutboxTotalsQueue: 1,
     OutboxTotalsDeadLetterQueue: 1,
   })
+  expect(await effectsOf('Totals')).not.toHaveProperty(request.aggregateId)
   return { request, eventId }
 }
 
@@ -79,41 +81,52 @@ async function expectEachEffectOnce(app: ReleasedApp, when: string): Promise<voi
 
 const ascending = (one: number, other: number): number => one - other
 
+/** Fails if the deployment has replaced or removed a resource that holds data. */
+async function deploy(app: ReleasedApp, version: Version, propsOf: PropsOf): Promise<void> {
+  const changes = await app.deployUnderTraffic(version, propsOf)
+  const losses = changes.filter(
+    ({ type, action, logicalId }) =>
+      HOLDS_DATA.test(type) &&
+      !['created', 'updated'].includes(action) &&
+      !logicalId.includes('PlaceholderQueue'),
+  )
+  expect(losses, version.name).toEqual([])
+}
+
+/** The inboxes know every event, whichever version has handled or archived it. */
+async function expectHarmlessReplay(app: ReleasedApp, hasArchive: boolean, round: string): Promise<void> {
+  const range = hasArchive ? ['--from', 'both', '--since', '40d'] : ['--since', '1d']
+  const [, sent] = / (\d+) sent/.exec(await app.command('replay', ...range, '--yes')) ?? []
+  expect(Number(sent)).toBe(app.writtenSince(hasArchive ? 0 : app.cloud.clock.now() - DAY))
+  await app.cloud.clock.advance('5m')
+  await expectEachEffectOnce(app, `after the replay that follows the ${round}`)
+}
+
 it.each(STACKS)(
   '$name is upgraded and rolled back under traffic, and every effect happens once',
   async (stack) => {
     const app = await setUpReleasedApp(stack)
-    for (const [round, version] of [
-      ['upgrade', today],
-      ['rollback', released],
-    ] as const) {
-      const { request, eventId } = await leaveWork(app, round)
-      expect(await app.effectsOf('Totals')).not.toHaveProperty(request.aggregateId)
+    const hasArchive = app.cloud
+      .resources('AWS::S3::Bucket')
+      .some(({ logicalId }) => logicalId.includes('Archive'))
+    const repeat = (request: Request) => app.cloud.invoke('Shop/WriterFunction', request)
 
-      const changes = await app.deployUnderTraffic(version)
-      expect(changes).toContainEqual(
-        expect.objectContaining({ logicalId: app.cloud.logicalId('Shop/WriterFunction'), action: 'updated' }),
-      )
-      const losses = changes.filter(
-        ({ type, action, logicalId }) =>
-          HOLDS_DATA.test(type) &&
-          !['created', 'updated'].includes(action) &&
-          !logicalId.includes('PlaceholderQueue'),
-      )
-      expect(losses, round).toEqual([])
+    const old = await leaveWork(app, 'upgrade')
+    await deploy(app, today, stack.upgraded)
+    expect(await repeat(old.request)).toMatchObject({ kind: 'success', payload: old.eventId })
+    await finishWork(app, 'upgrade')
+    await app.command('doctor')
+    await deploy(app, today, stack.tidied)
+    await app.cloud.clock.advance('2m')
+    await expectEachEffectOnce(app, 'after the upgrade')
+    await expectHarmlessReplay(app, hasArchive, 'upgrade')
 
-      // The last release cannot decrypt a result of format 11. It must neither commit again, nor return `undefined`.
-      const repeat = await app.cloud.invoke('Shop/WriterFunction', request)
-      if (version === today) expect(repeat).toMatchObject({ kind: 'success', payload: eventId })
-      else expect(JSON.stringify(repeat)).toContain('This idempotency key was already used')
-      await finishWork(app, round)
-      await expectEachEffectOnce(app, `after the ${round}`)
-
-      // The inboxes know every event, whichever version handled or archived it.
-      const replay = await app.command('replay', '--from', 'both', '--since', '30d', '--yes')
-      expect(replay).toContain(` ${app.written.size} sent`)
-      await app.cloud.clock.advance('5m')
-      await expectEachEffectOnce(app, `after the replay that follows the ${round}`)
-    }
+    const { request } = await leaveWork(app, 'rollback')
+    await deploy(app, released, stack.released)
+    // The last release cannot decrypt a result of format 11. It must neither commit again, nor return `undefined`.
+    expect(JSON.stringify(await repeat(request))).toContain('This idempotency key was already used')
+    await finishWork(app, 'rollback')
+    await expectEachEffectOnce(app, 'after the rollback')
+    await expectHarmlessReplay(app, hasArchive, 'rollback')
   },
 )
