@@ -162,7 +162,38 @@ it("format 6's drop of a missing event is read and written whole", async () => {
 })
 
 describe('in format 11', () => {
-  const { tenantRequest, user } = recording(11)
+  const { rows, tenantRequest, user, failedTry, scheduled = [], stopped } = recording(11)
+
+  it("a failed try's record lets the next try run, but not a retry that comes too late", async () => {
+    const effect = vi.fn()
+    const retry = async (sentAt: number) =>
+      mailer(await tableWith(engine, [failedTry]), effect)(
+        batchOf(rows.slice(0, 1), { attempt: 2, sentAt: new Date(sentAt) }),
+        context,
+      )
+    await retry(NOW)
+    expect(effect).toHaveBeenCalledOnce()
+    vi.setSystemTime(NOW + 2 * 1_440 * MINUTE)
+    await retry(NOW)
+    expect(effect).toHaveBeenCalledOnce()
+  })
+
+  it('a scheduled event says when it was due', async () => {
+    const effect = vi.fn()
+    await mailer(await engine.table(), effect)(batchOf(scheduled), context)
+    expect(effect.mock.calls).toHaveLength(1)
+    expect(effect.mock.calls[0]?.[0].availableAt).toBe(new Date(NOW + MINUTE).toISOString())
+  })
+
+  it('a stopped aggregate refuses even the version that follows its position', async () => {
+    vi.setSystemTime(NOW + 2 * MINUTE)
+    const handled: string[] = []
+    await ledger(await tableWith(engine, stopped), handled)(batchOf(await write(engine, [3])), context)
+    expect(handled).toEqual([])
+    const running = stopped?.map(({ obRestartedAt: _, ...position }) => position)
+    await ledger(await tableWith(engine, running), handled)(batchOf(await write(engine, [3])), context)
+    expect(handled).toEqual(['a3'])
+  })
 
   it("a request without a result is a repeat for its own tenant, and another tenant's is refused", async () => {
     const table = await tableWith(engine, [tenantRequest])

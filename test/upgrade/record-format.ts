@@ -1,4 +1,5 @@
 // Runs today's code, and collects what it stores. For a new format, save `toText` of it as `formats/<number>.json`.
+import { vi } from 'vitest'
 import { z } from 'zod'
 import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
@@ -8,6 +9,7 @@ import { Outbox } from '../../lib/index.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
   batchOf,
+  changed,
   commit,
   context,
   DROP,
@@ -18,6 +20,7 @@ import {
   items,
   lateTry,
   ledger,
+  MINUTE,
   mailer,
   NOW,
   paid,
@@ -43,6 +46,11 @@ export async function record(engine: Engine): Promise<Recording> {
     await consumer(batchOf(rows.slice(-1)), context)
     await consumer(batchOf(rows.slice(0, -1)), context)
   }
+  const startAgain = async (inbox: EngineTable): Promise<void> => {
+    await ledger(inbox)(batchOf(rows), context)
+    vi.setSystemTime(NOW + MINUTE)
+    await ledger(inbox)(batchOf(await write(engine, [1])), context)
+  }
   const outbox = { name: 'things', ...table }
   return {
     rows,
@@ -67,6 +75,13 @@ export async function record(engine: Engine): Promise<Recording> {
     ),
     unordered: await stored(engine, (inbox) => unordered(inbox)(first, context)),
     recovered: await recovered(await engine.table()),
+    failedTry: (
+      await stored(engine, (inbox) => mailer(inbox, () => Promise.reject(new Error('down')))(first, context))
+    )[0],
+    scheduled: await commit(engine, [
+      changed.create({ aggregateId: 'a', availableAt: new Date(NOW + MINUTE), data: { step: 0 } }),
+    ]),
+    stopped: await stored(engine, startAgain),
   }
 }
 

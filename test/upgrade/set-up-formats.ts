@@ -57,6 +57,12 @@ export interface Recording {
   readonly droppedMissing?: Item
   /** Since format 11: items of the app, after a `tx.put` and a `tx.update` that had not read them. */
   readonly user?: { readonly unread: readonly Item[] }
+  /** Since format 11: the inbox record of an outside effect whose first try has failed. */
+  readonly failedTry?: Item
+  /** Since format 11: the position of an aggregate that has started again at version 1, a minute after `rows`. */
+  readonly stopped?: readonly Item[]
+  /** Since format 11: the row of an event that is due at `NOW + MINUTE`. */
+  readonly scheduled?: readonly Item[]
   /** Since format 9: the items of a rate limit's table. */
   readonly rateLimit?: Readonly<Record<string, Item>>
 }
@@ -169,7 +175,7 @@ function deploy(
 
 const events = [changed]
 
-export const mailer = (table: Deployment, effect: () => unknown) =>
+export const mailer = (table: Deployment, effect: (event: ConsumedEvent) => unknown) =>
   deploy(table, () =>
     createConsumer(
       defineConsumer('mailer', { events, effects: 'outside' }),
