@@ -60,7 +60,7 @@ async function finishWork({ cloud, write, command }: ReleasedApp, round: string)
   await cloud.clock.advance('10m')
   expect(await command('redrive', '--all', '--yes')).toContain('1 redriven')
   for (const consumer of CONSUMERS)
-    expect(await command('redrive', '--consumer', consumer, '--all', '--yes')).toContain('2 redriven')
+    expect(await command('redrive', '--consumer', consumer, '--all', '--include-old', '--yes')).toContain('2 redriven')
   await cloud.clock.advance('2m')
 }
 
