@@ -2,7 +2,6 @@ import type { Stack } from 'aws-cdk-lib'
 import type { NodejsFunctionProps } from 'aws-cdk-lib/aws-lambda-nodejs'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
-export { Duration } from 'aws-cdk-lib'
 export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 
 export declare const stack: Stack
