@@ -120,7 +120,8 @@ describe("the app's own rule", () => {
         eventBus: bus,
         eventPattern: { source: ['orders'] },
       })
-      rule.addTarget({ bind: () => ({ arn: queue.queueArn }) })
+      const deadLetterConfig = { arn: new Queue(Stack.of(rule), 'Undelivered').queueArn }
+      rule.addTarget({ bind: () => ({ arn: queue.queueArn, deadLetterConfig }) })
       return rule
     })
     expect(expectations(stack)).toEqual({ watched: undefined, isExpected: true })
