@@ -9,7 +9,7 @@ import { SqsQueue } from 'aws-cdk-lib/aws-events-targets'
 import { Effect, PolicyStatement, type PolicyStatementProps } from 'aws-cdk-lib/aws-iam'
 import type { CfnEventSourceMapping } from 'aws-cdk-lib/aws-lambda'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { defineConsumer, defineEvent, Outbox } from 'serverless-outbox'
+import { defineConsumer, defineEvent, Outbox, type OutboxEvent } from 'serverless-outbox'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest'
@@ -19,7 +19,7 @@ import { heldKey } from '../../../../lib/consumer/inbox/held-copies.js'
 import { inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
-import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { runCli, runInShop } from '../../../../test/support/cli/run-cli.js'
 import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
 import { addFunction, defineRepeatable, otherEvent, signIn } from '../set-up.js'
 import { useShortPolls } from './short-polls.js'
@@ -51,12 +51,12 @@ const setup = await setUpCliCloud({ archive: true }, (shop, outbox) => {
     handler: addFunction(shop, 'PointsHandler'),
     inbox: { table: outbox.table },
   })
-  // Their events stay in their queues.
-  for (const { mapping } of [ledger, points])
-    (mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
   const mail = outbox.addConsumer(defineRepeatable('Mail', otherEvent), {
     handler: addFunction(shop, 'MailHandler'),
   })
+  // Their events stay in their queues.
+  for (const { mapping } of [ledger, points, mail])
+    (mapping.node.defaultChild as CfnEventSourceMapping).enabled = false
   new Rule(shop, 'Billing', {
     eventBus,
     ruleName: 'billing',
@@ -99,7 +99,7 @@ const eventOf = (aggregateType: string, aggregateId: string) =>
     data: {},
   })
 
-async function publish(...events: ReturnType<typeof eventOf>[]): Promise<void> {
+async function publish(...events: OutboxEvent[]): Promise<void> {
   await writer.transact((tx) => tx.publish(...events))
   await untilSettled(cloud, async () =>
     (await readRows(setup)).every(({ obStatus }) => obStatus !== 'PENDING'),
@@ -229,13 +229,26 @@ describe('an event that a consumer has not handled', () => {
     })
   })
 
-  it('is not checked without an inbox', async () => {
-    expect(await erase('Seat/unchecked')).toMatchObject({
+  it('stops the erasure while the queue of a consumer without an inbox has messages', async () => {
+    const event = otherEvent.create({ aggregateId: 'queued', data: { text: 'x' } })
+    await publish(event)
+    expect(await erase('Thing/queued')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/not reached +queue of Mail.*Nothing was done/s),
+    })
+    expect(await hasRow(event)).toBe(true)
+    expect(await erase('Thing/queued', '--undelivered')).toMatchObject({
       code: 0,
       notChecked: expect.arrayContaining([
         { place: 'queue of Mail', why: expect.stringContaining('no inbox') },
       ]),
     })
+  })
+
+  it('prints a doubt that all aggregates share only once', async () => {
+    await signIn(cloud, 'Shop/Eraser')
+    const { out } = await runInShop(cloud, ['erase', 'Seat/1', 'Seat/2', '--dry-run'])
+    expect(out.match(/^not checked {2}queue of Ledger/gm)).toHaveLength(1)
   })
 
   it('fails the erasure if the role may not read the inbox, and names the grant', async () => {

@@ -122,7 +122,7 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
   it('names a consumer whose queue still has an event without a row', async () => {
     expect(await run('pause --consumer Labels --consumer-stack Shop --yes')).toMatchObject({ code: 0 })
     await publish(createEvent('queued'), 'labels')
-    await run('erase Thing/queued --yes')
+    await run('erase Thing/queued --yes --undelivered')
     const { out } = await run('erase Thing/queued --yes')
     expect(out).toMatch(/^Labels .* labels +1 waiting, 0 dead/m)
     expect(out.trim().split('\n').at(-1)).toContain('Labels')
@@ -132,7 +132,7 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
     const event = createEvent('label')
     await addDeadLetter('Shop/Inner/Labels', eventBridgeEvent(event, { source: 'labels' }))
     await publish(createEvent('label'), 'labels')
-    const { out } = await run('erase Thing/label --yes')
+    const { out } = await run('erase Thing/label --yes --undelivered')
     expect(out).toContain('only if this outbox sent it')
     expect(out.trim().split('\n').at(-1)).toContain('Labels')
     expect(await paste(out, 'show')).toContain(event.eventId)

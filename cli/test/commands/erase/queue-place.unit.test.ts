@@ -7,6 +7,7 @@ import type { PublishedEvent } from '../../../commands/erase/erasure.js'
 import { listNotReached } from '../../../commands/erase/finding.js'
 import { checkQueue, type QueueFinding } from '../../../commands/erase/queue-place.js'
 import { UNATTENDED } from '../../../commands/operation.js'
+import { COUNT_LAG } from '../../../commands/shared/aws/unseen-messages.js'
 import type { ShownLetter } from '../../../commands/shared/consumers/letter.js'
 import { setUpDeadLetters } from '../shared/consumers/set-up.js'
 
@@ -178,6 +179,13 @@ it.each([
   expect(found).toMatchObject({ undelivered: [], gaps: [], notChecked: [], waited: 0 })
 })
 
+it.each([
+  ['stops if SQS then counts a message', { countedAfter: 20_000 }, { gaps: { length: 1 }, waited: 20_000 }],
+  ['goes on if the queue stays empty', { count: 0 }, { gaps: [], notChecked: [], waited: 30_000 }],
+])('waits for SQS to count a new event of a consumer without an inbox, and %s', async (_, facts, found) => {
+  expect(await check({ hasInbox: false, age: COUNT_LAG - 30_000, ...facts })).toMatchObject(found)
+})
+
 it('believes a count of 0 at once if every event is accounted for', async () => {
   expect((await check({ count: 0, effect: 'COMPLETED' })).waited).toBe(0)
 })
@@ -208,7 +216,6 @@ it.each([
 it.each([
   ['a consumer without order may have ignored', { hasHold: false }],
   ['no inbox records', { hasInbox: false }],
-  ['no inbox records, and that is too new for the count of 0', { hasInbox: false, count: 0, age: 30_000 }],
   ['has no metadata', { isBare: true }],
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
   ['a filter may have excluded', { filter: { cents: [{ numeric: ['>', 5.0000001] }] } }],

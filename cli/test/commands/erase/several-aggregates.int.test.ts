@@ -90,7 +90,6 @@ it('shows one plan, asks once, and takes a repeated name once', async () => {
   const { code, out, error } = await erase('Thing/asked-0 Thing/asked-1 Thing/asked-0 thing/asked-1', ask)
   expect(ask.mock.calls).toEqual([[expect.stringContaining('these 3 aggregates')]])
   expect(error).toMatch(/the ID asked-1:\nPLACE +FOUND\ntable +2\n/)
-  expect(out.match(/^not checked {2}queue of Mail/gm)).toHaveLength(1)
   expect(out).toMatch(/Found no events of thing\/asked-1.*\nErased the events of 2 of 3 aggregates.\n$/)
   expect([code, await countRows('asked')]).toEqual([0, 0])
 })

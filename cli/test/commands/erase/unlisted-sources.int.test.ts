@@ -78,6 +78,12 @@ const addTaxLetter = (event: OutboxEvent) =>
 const notChecked = (place: string, text: string) =>
   expect.arrayContaining([{ place, why: expect.stringContaining(text) }])
 
+/** The role `Eraser` has no grant of the consumer in that stack. */
+const UNLISTED_STACK = expect.objectContaining({
+  place: 'consumers without a rule in stack Billing',
+  gaps: [expect.stringContaining('consumer.grantErase')],
+})
+
 async function run(words: string, role?: string) {
   await signIn(cloud, role)
   skipWaits(() => cloud.clock.now())
@@ -184,7 +190,7 @@ it('erases a dead letter of a consumer that no longer takes its type, and names 
   })
 })
 
-it("needs no grant for a consumer that takes none of the aggregate's events", async () => {
+it("fails for an unreadable consumer of the events' source, even if it takes none of their types", async () => {
   await publishEvent(thingNoted.create({ aggregateId: 'unwanted', data: { text: 'x' } }))
   expect.soft(await run('history Thing/unwanted', 'Shop/Eraser')).toMatchObject({
     complete: true,
@@ -192,18 +198,17 @@ it("needs no grant for a consumer that takes none of the aggregate's events", as
     hints: expect.arrayContaining([expect.stringContaining('Books')]),
   })
   expect(await run('erase Thing/unwanted --yes', 'Shop/Eraser')).toMatchObject({
-    code: 0,
-    nothingFound: false,
-    notChecked: notChecked('consumer Books', 'consumer.grantErase'),
+    code: 1,
+    error: expect.stringMatching(/not reached +consumer Books: .*consumer\.grantErase/),
   })
 })
 
-it("succeeds after a change of source, although it cannot list one of the app's stacks", async () => {
+it("erases what it can, and fails if it cannot list one of the app's stacks", async () => {
   await publish('renamed', 'old-shop')
   expect(await run('erase Thing/renamed --yes', 'Shop/Eraser')).toMatchObject({
-    code: 0,
+    code: 1,
     nothingFound: false,
-    notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
+    places: expect.arrayContaining([UNLISTED_STACK]),
   })
 })
 
@@ -224,7 +229,9 @@ it('fails and keeps the row until its role can read that consumer', async () => 
 
 it('needs no grant for that consumer if the aggregate has no event of its source', async () => {
   await publish('listed', listedSource)
-  expect(await run('erase Thing/listed --yes', 'Shop/Eraser')).toMatchObject({ code: 0, nothingFound: false })
+  const { nothingFound, places } = await run('erase Thing/listed --yes', 'Shop/Eraser')
+  expect(nothingFound).toBe(false)
+  expect(places.filter(({ gaps }: { gaps: string[] }) => gaps.length > 0)).toEqual([UNLISTED_STACK])
 })
 
 it("fails and keeps the row while the consumer's undelivered queue has a message", async () => {
@@ -297,8 +304,8 @@ it('names a stack that it cannot list, where a later run finds the consumers wit
   }
   const erase = 'erase Thing/no-rule --yes --undelivered'
   expect(await run(erase, 'Shop/Eraser')).toMatchObject({
-    code: 0,
-    notChecked: notChecked('consumers without a rule in stack Billing', 'consumer.grantErase'),
+    code: 1,
+    places: expect.arrayContaining([UNLISTED_STACK]),
   })
   expect(await run(erase)).toMatchObject({
     otherConsumers: ['Books', 'Taxes'].map((name) => ({
