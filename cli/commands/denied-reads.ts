@@ -5,7 +5,7 @@
 // A denial does not count if another call gives the same answer, or if the read was only for a hint.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { CliError, deniedAction, isDenied } from './errors.js'
+import { CliError, deniedAction, deniedKey, isDenied } from './errors.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from './terminal.js'
 import { printable } from './text.js'
 
@@ -18,6 +18,10 @@ export class MissingPermission extends CliError {
     this.action = action
   }
 }
+
+const GRANTS = "`outbox.grantOnCall(role)` or each consumer's `grantOperate(role)`"
+/** Our grants don't cover every key. */
+const KEY_GRANT = '`key.grantDecrypt(role)`'
 
 const deniedActions: AsyncLocalStorage<Set<string>> = new AsyncLocalStorage()
 
@@ -56,9 +60,10 @@ export function goOnIfDenied(error: unknown): undefined {
 export function describeDenials(): { readonly what: string; readonly fix: string } | undefined {
   const actions = [...(deniedActions.getStore() ?? [])].sort()
   if (actions.length === 0) return undefined
+  const fixes = new Set(actions.map((action) => (action.startsWith('kms:') ? KEY_GRANT : GRANTS)))
   return {
     what: `Not everything in this app was checked, because you lack permission for ${actions.join(', ')}`,
-    fix: "deploy `outbox.grantOnCall(role)`, or each consumer's `grantOperate(role)`; see docs/permissions.md",
+    fix: `deploy ${[...fixes].join(', and ')}; see docs/permissions.md`,
   }
 }
 
@@ -67,7 +72,9 @@ export function findDeniedAction(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined
   if (error instanceof MissingPermission) return error.action
   if (!isDenied(error)) return findDeniedAction(error.cause)
-  return isInOtherAccount(error) ? undefined : (deniedAction(error) ?? 'a read')
+  return isInOtherAccount(error)
+    ? undefined
+    : (deniedAction(error) ?? (deniedKey(error) ? 'kms:Decrypt' : 'a read'))
 }
 
 /** No grant of ours covers such a resource, for example a bus that another account shares. */

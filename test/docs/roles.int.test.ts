@@ -114,8 +114,8 @@ describe("a pipeline's role", () => {
 
   it('cannot run all of `doctor` with only `grantVerify`', async () => {
     await signIn(cloud, 'Shop/OnlyVerifies')
-    const { out, error } = await runInShop(cloud, ['doctor'])
-    expect(out + error).toMatch(DENIED)
+    const { code, out, error } = await runInShop(cloud, ['doctor'])
+    expect([code, out + error]).toEqual([1, expect.stringMatching(DENIED)])
   })
 })
 

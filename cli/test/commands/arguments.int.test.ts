@@ -256,14 +256,16 @@ describe('wrong key names', () => {
     expect((await outbox('doctor')).out).toMatch(/^problem +keys /m)
   })
 
-  it('are not checked if the role may not describe the table', async () => {
+  it('fail the command, after its output, if the role may not describe the table', async () => {
     onTestFinished(
       cloud.intercept((call, next) => {
         if (call.operation === 'DescribeTable') throw new AwsError('AccessDeniedException', 'No')
         return next()
       }),
     )
-    expect(await selectedIds('list', '--status', 'dead')).toHaveLength(4)
+    const { code, out, error } = await outbox('list', '--status', 'dead', '--json')
+    expect(JSON.parse(out).events).toHaveLength(4)
+    expect([code, error]).toEqual([1, expect.stringContaining('you lack permission')])
   })
 })
 

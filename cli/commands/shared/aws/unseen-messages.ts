@@ -3,7 +3,7 @@
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueAttributes.html
 
 import type { Clock } from '../../../../lib/util/clock.js'
-import { isDenied } from '../../errors.js'
+import { goOnIfDenied } from '../../denied-reads.js'
 import type { Feedback } from '../../operation.js'
 import type { AwsClients } from './clients.js'
 import { queueCounts } from './queues.js'
@@ -74,7 +74,8 @@ export async function confirmEmpty(
   for (let polls = 0; ; polls += 1) {
     const { unseen } = await compareWithCount(clients, queue).catch((error: unknown) => {
       // A role that may receive, but not count, has only the polls to go by.
-      if (poll === undefined || !isDenied(error)) throw error
+      if (poll === undefined) throw error
+      goOnIfDenied(error)
       return { unseen: polls < REPEATED_POLLS ? 1 : 0 }
     })
     if (unseen === 0 || isBlocked || isStopped?.()) return unseen

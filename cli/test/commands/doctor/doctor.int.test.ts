@@ -93,7 +93,7 @@ it('names each action that the caller is denied, and the checks that need --stac
       AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
     },
   )
-  expect(code).toBe(0)
+  expect(code).toBe(1)
   const { findings } = JSON.parse(out)
   const denied = (check: string, action: string) => ({
     check,

@@ -66,7 +66,8 @@ it("warns once of each function that gets the outbox's or an inbox's items, and 
 
 it('says nothing of a table that the role may not describe', async () => {
   expect(await runDoctor('Shop/Operator')).toMatchObject({
-    code: 0,
+    // This role may not read the consumers either.
+    code: 1,
     findings: [warningOf('Shop/OfOutbox', 'Shop/Outbox/Table')],
   })
 })

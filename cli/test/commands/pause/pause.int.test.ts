@@ -168,14 +168,14 @@ it('needs the grant of exactly what it pauses', async () => {
   expect(await run('status')).not.toContain('paused')
 })
 
-it('keeps `status` and `doctor` working for a role that may not list schedules', async () => {
+it('`status` and `doctor` show the rest, and fail, for a role that may not list schedules', async () => {
   const allow = deny('scheduler', 'ListSchedules')
-  expect(await run('doctor')).toMatch(/\nunknown +pause +You lack permission/)
-  expect(await json('status')).toMatchObject({ relayMapping: 'Enabled', sweepSchedule: null })
+  expect(await run('doctor', 1)).toMatch(/\nunknown +pause +You lack permission/)
+  expect(await json('status', 1)).toMatchObject({ relayMapping: 'Enabled', sweepSchedule: null })
   allow()
   await run('pause --yes')
   deny('scheduler', 'ListSchedules')
-  expect(await run('status')).toMatch(/\npaused +the relay, and perhaps the sweeper\n/)
+  expect(await run('status', 1)).toMatch(/\npaused +the relay, and perhaps the sweeper\n/)
   expect(await run('doctor', 1)).toMatch(/\nunknown +pause +You lack permission/)
 })
 

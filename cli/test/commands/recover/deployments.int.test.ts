@@ -144,12 +144,15 @@ it('`erase` names them, and is not complete', async () => {
   ])
 })
 
-it('a role that may not read stack events hears that it cannot check, and does not fail', async () => {
-  expect(await doctor('WithoutStackEvents')).toMatchObject({ code: 0, findings: [{ result: 'unknown' }] })
+it('a role that may not read stack events hears that it cannot check, and fails', async () => {
+  expect(await doctor('WithoutStackEvents')).toMatchObject({
+    code: 1,
+    findings: [{ result: 'unknown' }, { check: 'your permissions', result: 'problem' }],
+  })
   expect(await run('WithoutStackEvents', 'erase', 'Thing/nobody', '--dry-run')).toMatchObject({
-    code: 0,
-    notChecked: expect.arrayContaining([
-      expect.objectContaining({ why: expect.stringContaining('DescribeStackEvents') }),
+    code: 1,
+    places: expect.arrayContaining([
+      expect.objectContaining({ gaps: [expect.stringContaining('DescribeStackEvents')] }),
     ]),
   })
 })

@@ -215,15 +215,17 @@ it('finds the dead letters of those without a rule of their own, in `doctor` and
   ])
 })
 
-it('reports a stack that the role may not read once, and does not fail', async () => {
+it('reports a stack of the app that the role may not read once, and fails', async () => {
   const report = {
     place: 'consumers without a rule in stack Mailing',
     why: expect.stringContaining('consumer.grant'),
   }
-  expect(await run('Limited', 'status')).toMatchObject({ code: 0, json: { notSearched: [report] } })
+  expect(await run('Limited', 'status')).toMatchObject({ code: 1, json: { notSearched: [report] } })
   expect(await run('Limited', 'erase Nobody/9 --dry-run')).toMatchObject({
-    code: 0,
-    json: { notChecked: expect.arrayContaining([report]) },
+    code: 1,
+    json: {
+      places: expect.arrayContaining([expect.objectContaining({ place: report.place, gaps: [report.why] })]),
+    },
   })
   expect((await run('Limited', `history ${AGGREGATE}`)).json).toMatchObject({
     complete: true,
@@ -233,15 +235,15 @@ it('reports a stack that the role may not read once, and does not fail', async (
   expect(findings.filter(({ what }) => what.includes('Mailing'))).toMatchObject([{ result: 'unknown' }])
 })
 
-it("neither erases from a consumer that may be another outbox's, nor fails because of it", async () => {
+it("does not erase from a consumer that may be another outbox's, and says that it has not reached it", async () => {
   const MessageBody = JSON.stringify(eventBridgeEvent({ ...event, aggregateId: '2' }, { source: 'bank' }))
   await queues.send(
     new SendMessageCommand({ QueueUrl: cloud.physicalId('Mailing/ForeignCut/DeadLetterQueue'), MessageBody }),
   )
   const { code, json } = await run('Guesser', `erase ${event.aggregateType}/2 --dry-run`)
-  expect(code).toBe(0)
-  expect(JSON.stringify(json.places)).not.toContain('ForeignCut')
-  expect(JSON.stringify(json.notChecked)).toContain('ForeignCut has lost its rule')
+  expect(code).toBe(1)
+  expect(JSON.stringify(json.places)).not.toContain('consumer ForeignCut')
+  expect(JSON.stringify(json.places)).toContain('ForeignCut has lost its rule')
 
   const findings: Finding[] = (await run('Guesser', 'doctor')).json.findings
   expect(findings.filter(({ what }) => what.includes('ForeignCut'))).toMatchObject([{ result: 'unknown' }])

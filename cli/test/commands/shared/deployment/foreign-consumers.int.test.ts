@@ -111,7 +111,7 @@ it('checks a healthy stack without an outbox, and names the actions that a role 
   expect(text).not.toMatch(/warning (patterns|connections)/)
   const { code, out } = await run('Team', 'Depot', 'doctor --json')
   const { outbox, findings }: { outbox: null; findings: Finding[] } = JSON.parse(out)
-  expect([code, outbox]).toEqual([0, null])
+  expect([code, outbox]).toEqual([1, null])
   expect(
     new Set(findings.filter(({ result }) => result === 'unknown').flatMap(({ mend }) => mend ?? [])),
   ).toEqual(
