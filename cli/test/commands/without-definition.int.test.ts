@@ -29,7 +29,12 @@ function removeVariables({ handler }: OutboxConsumer, ...names: readonly string[
 
 function subscribe(stack: Stack, eventBus: IEventBus, source: string): OutboxConsumer {
   const handler = addFunction(stack, 'Handler')
-  return new OutboxConsumer(stack, 'Crm', defineRepeatable('Crm'), { eventBus, source, handler })
+  return new OutboxConsumer(stack, 'Crm', defineRepeatable('Crm'), {
+    eventBus,
+    source,
+    handler,
+    monitoring: {},
+  })
 }
 
 const { cloud, folder, write } = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {

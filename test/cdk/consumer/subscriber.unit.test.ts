@@ -30,6 +30,7 @@ function consumer(
     customEventBus: { eventBusArn },
     source: 'orders',
     handler: handlerFunction(stack, `${id}Handler`),
+    monitoring: {},
     ...props,
   })
 }

@@ -1,12 +1,17 @@
-import { type App, Aspects, Annotations as CdkAnnotations, Stack } from 'aws-cdk-lib'
-import { Annotations, Match } from 'aws-cdk-lib/assertions'
+import { App, Aspects, Annotations as CdkAnnotations, Stack } from 'aws-cdk-lib'
+import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import { type Alarm, AlarmRule, CfnAlarm, CompositeAlarm, type IAlarm } from 'aws-cdk-lib/aws-cloudwatch'
 import { Topic } from 'aws-cdk-lib/aws-sns'
-import { OutboxMonitoring } from 'serverless-outbox/cdk'
+import {
+  OutboxConsumer,
+  OutboxMonitoring,
+  TransactionalOutbox,
+  type TransactionalOutboxProps,
+} from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { audit, setUpDefinedConsumer, shipping } from '../../support/cdk/defined-consumer.js'
-import { override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
+import { messageOf, override, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const ARN = 'arn:aws:sns:eu-west-1:111111111111:pager'
 const action = { bind: () => ({ alarmActionArn: ARN }) }
@@ -18,9 +23,81 @@ function notesOf(stack: Stack): unknown[] {
     .map(({ entry }) => entry.data)
 }
 
+describe('a consumer without a `monitoring` prop', () => {
+  /** An outbox whose consumer `Shipping` is in a second stack, and a consumer `Audit` that knows only the bus. */
+  function setUp(props: (stack: Stack) => TransactionalOutboxProps = () => ({})) {
+    const app = new App()
+    const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
+    const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'orders', ...props(shop) })
+    const addShipping = () => outbox.addConsumer(shipping, { handler: handlerFunction(team) })
+    const addAudit = (monitoring?: false | object) =>
+      new OutboxConsumer(team, 'Audit', audit, {
+        eventBus: outbox.eventBus,
+        source: 'orders',
+        handler: handlerFunction(team, 'AuditHandler'),
+        monitoring,
+      })
+    return { app, outbox, addShipping, addAudit, synthesise: () => Template.fromStack(team) }
+  }
+
+  it('fails synth at its outbox, with both fixes', () => {
+    const { addShipping, synthesise } = setUp()
+    addShipping()
+    expect(messageOf(synthesise)).toMatch(
+      /\[Shop\/Outbox\/Monitoring] Expected `monitoring`, because the alarms of Shipping would notify nobody.*TransactionalOutbox.*monitoring: \{ topic }.*`monitoring: \{}`/,
+    )
+  })
+
+  it('fails synth if it knows only a bus, even beside an outbox that has the prop', () => {
+    const { addAudit, synthesise } = setUp(() => ({ monitoring: {} }))
+    addAudit()
+    expect(messageOf(synthesise)).toMatch(
+      /\[Team\/Audit] Expected `monitoring`.*OutboxConsumer.*monitoring: \{ topic }.*`monitoring: \{}`/,
+    )
+  })
+
+  it('fails synth if the monitoring that watches it has no prop either', () => {
+    const { outbox, addAudit, synthesise } = setUp()
+    outbox.monitoring?.monitorConsumer(addAudit())
+    expect(synthesise).toThrow('the alarms of Audit would notify nobody')
+  })
+
+  it.each<[string, (stack: Stack) => TransactionalOutboxProps]>([
+    ['a topic', (stack) => ({ monitoring: { topic: new Topic(stack, 'Pager') } })],
+    ['`monitoring: {}`', () => ({ monitoring: {} })],
+    ['`monitoring: false`', () => ({ monitoring: false })],
+  ])('synthesises if its outbox has %s', (_, props) => {
+    const { addShipping, synthesise } = setUp(props)
+    addShipping()
+    expect(synthesise).not.toThrow()
+  })
+
+  it('synthesises if an outbox that has the prop watches it', () => {
+    const { outbox, addAudit, synthesise } = setUp(() => ({ monitoring: {} }))
+    outbox.monitoring?.monitorConsumer(addAudit())
+    expect(synthesise).not.toThrow()
+  })
+
+  it('synthesises if an aspect gives the alarms an action', () => {
+    const { app, addShipping, addAudit, synthesise } = setUp()
+    addShipping()
+    addAudit()
+    Aspects.of(app).add({
+      visit: (node) => node instanceof CfnAlarm && node.addPropertyOverride('AlarmActions', [ARN]),
+    })
+    expect(synthesise).not.toThrow()
+  })
+
+  it('is not one whose own prop is `{}`, whoever watches it', () => {
+    const { outbox, addAudit, synthesise } = setUp()
+    outbox.monitoring?.monitorConsumer(addAudit({}))
+    expect(synthesise).not.toThrow()
+  })
+})
+
 describe("an outbox's alarms without an action", () => {
-  it('are only a note for an app without a consumer', () => {
-    const { stack } = setUpOutboxStack()
+  it('are only a note for an app without a consumer, even without a `monitoring` prop', () => {
+    const { stack } = setUpOutboxStack({ monitoring: undefined })
     expect(warningsOf(stack)).toEqual([])
     expect(notesOf(stack)).toEqual([
       expect.stringContaining('The dead-letter alarms of the outbox notify nobody'),

@@ -40,7 +40,7 @@ const APPS: Record<string, (cdk: Cdk, stack: firstCdk.Stack) => void> = {
   },
   'a consumer': (cdk, stack) => {
     const handler = newFunction(cdk, stack, 'Handler', { reservedConcurrentExecutions: 5 })
-    new TransactionalOutbox(stack, 'Outbox').addConsumer(shipping, { handler })
+    new TransactionalOutbox(stack, 'Outbox', { monitoring: {} }).addConsumer(shipping, { handler })
   },
   'an operator': (cdk, stack) => {
     const role = new cdk.aws_iam.Role(stack, 'Operator', {
@@ -95,7 +95,7 @@ describe('an app with a second copy of aws-cdk-lib', () => {
     const stack = newStack(secondCdk)
     const team = new secondCdk.Stack(stack.node.root as firstCdk.App, 'Team', { env: stack.env })
     const eventBus = new secondCdk.aws_events.EventBus(stack, 'Bus', { eventBusName: 'orders' })
-    new TransactionalOutbox(stack, 'Outbox', { eventBus }).addConsumer(shipping, {
+    new TransactionalOutbox(stack, 'Outbox', { eventBus, monitoring: {} }).addConsumer(shipping, {
       handler: newFunction(secondCdk, team, 'Handler'),
     })
     Template.fromStack(team).hasResourceProperties('AWS::Events::Rule', {
