@@ -17,17 +17,17 @@ Without a stack, name the resources with \`--table\` and the flags after it:
 
 - For a custom event bus, \`--bus\` needs the full ARN.
 - Give the outbox's full name in \`--outbox\` or \`OUTBOX_NAME\`, because the archive and the history of replays are stored under it.
-- Without \`dynamodb:DescribeTable\`, the command cannot check the key names, and wrong ones make the outbox look empty.`
+- Without \`dynamodb:DescribeTable\`, the command cannot check the key names, and exits with 1, because wrong ones make the outbox look empty.`
 
 const EXIT_CODES = `## Exit codes
 
 A command exits with 0 if it did what you asked, with 2 if a flag or a value is wrong, and with 130 if you press Ctrl-C twice. [Exit code 0 does not always mean that all is well](../cli.md#exit-codes).
-It exits with 1 if something failed, if it refused or stopped early, and in these cases:
+It exits with 1 if something failed, if it refused or stopped early, if it was denied a read in your own app, and in these cases:
 
 | command | also exits with 1 if |
 | --- | --- |
 | \`doctor\` | it finds a \`problem\`, such as a pause; a \`warning\` or a consumer's backlog does not count |
-| \`verify\` | an event is missing and was not resent, a consumer could not be checked, other code took its messages, or a part of the range is too old to check |
+| \`verify\` | an event is missing and was not resent, a consumer could not be checked, two consumers share an inbox, other code took its messages, or a part of the range is too old to check |
 | \`list --consumer\` | it found no dead letter, but could not read the whole queue or bucket |
 | \`show\`, \`orphans\`, \`replay --event\` | it does not find the event |
 | \`redrive\` | an event that you named by ID is skipped or missing, or its copy in the DLQ could not be deleted |
@@ -38,7 +38,7 @@ It exits with 1 if something failed, if it refused or stopped early, and in thes
 | \`replay\`, \`archive\` | events of the range may have expired; the command first does what it can |
 | \`recover\` | it could not bring everything back |
 | \`takeover\` | the Region in \`--from\` has no events to take over |
-| \`erase\` | its report says \`not reached\`: an event was not erased, or may still reach a handler |
+| \`erase\` | its report says \`not reached\`: an event was not erased or may still reach a handler, or a consumer could not be checked |
 | \`archive cat\` | a line is invalid, unless you pass \`--skip-malformed\` |
 | \`contracts\` | a change is incompatible, or \`--check\` finds a file missing or out of date |
 | \`accept\` | a requirement did not pass, or the clean-up left a resource behind |
