@@ -246,6 +246,8 @@ export interface SearchAnswer {
   readonly eventId: string | null
   /** One for each outbox, if the text names an aggregate. */
   readonly histories: readonly History[]
+  /** The aggregate's remembered events, as they were just before the histories were read. */
+  readonly lines: readonly EventLine[]
 }
 
 /** An event in a list. */

@@ -5,8 +5,9 @@ import { readHistory } from '../commands/history/read-history.js'
 import type { AwsClients } from '../commands/shared/aws/clients.js'
 import { spellingsOf } from '../commands/shared/rows/event-ids.js'
 import { resolveAggregate } from '../commands/shared/with-outbox.js'
-import { ActionRefused, type SearchAnswer } from './console-state.js'
+import { ActionRefused, type EventLine, type SearchAnswer } from './console-state.js'
 import type { ConsoleWatch } from './watch/console-watch.js'
+import { eventLine, type Journeys } from './watch/journeys.js'
 
 /**
  * Finds a remembered event by its ID or correlation ID, and an aggregate as `outbox history` does. A text can be both,
@@ -25,21 +26,31 @@ export async function search(
   const [eventId] = spellingsOf(text.trim()).flatMap((id) => findEventId({ journeys, outboxes }, id) ?? [])
   const given = parseAggregate(text)
   if (given === undefined) {
-    if (eventId !== undefined) return { eventId, histories: [] }
+    if (eventId !== undefined) return { eventId, histories: [], lines: [] }
     throw new ActionRefused(
       'The console remembers no event with this ID or correlation ID. To find an aggregate, write <Type>/<id>, such as Order/42.',
     )
   }
   const histories: History[] = []
+  const lines: EventLine[] = []
   // One at a time, because outboxes can share a consumer, and a reader hides its dead letters from others.
   for (const { outbox } of outboxes) {
     const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
+    lines.push(...linesOf(journeys, `${aggregate.aggregateType}/${aggregate.aggregateId}`))
     histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
   }
   // Spaces around the text usually come from pasting. But they can be part of an ID, so the exact text goes first.
   if (text !== text.trim() && histories.every((history) => history.events.length === 0))
     return search(clients, { journeys, outboxes }, text.trim(), now)
-  return { eventId: eventId ?? null, histories }
+  return { eventId: eventId ?? null, histories, lines }
+}
+
+/** The remembered events of an aggregate, such as `Order/42`. This makes no call, so the page can keep asking. */
+export function linesOf(journeys: Journeys, aggregate: string): EventLine[] {
+  return journeys
+    .withRows()
+    .map((journey) => eventLine(journey.row, journey.outbox, journey))
+    .filter((line) => line.aggregate === aggregate)
 }
 
 function findEventId(

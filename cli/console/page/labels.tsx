@@ -1,7 +1,7 @@
 import type { JSX } from 'preact'
 import type { EventLine, HandlingLine } from '../console-state.js'
 
-const STATE_TEXT: Readonly<Record<HandlingLine['state'], string>> = {
+export const STATE_TEXT: Readonly<Record<HandlingLine['state'], string>> = {
   handled: 'handled',
   lostWrite: 'lost a write',
   skipped: 'skipped',

@@ -1,23 +1,22 @@
 import type { JSX, TargetedSubmitEvent } from 'preact'
 import { useRef, useState } from 'preact/hooks'
-import {
-  type History,
-  type HistoryEvent,
-  noEventsText,
-  stateText,
-  versionLabel,
-} from '../../commands/history/history.js'
+import { type History, noEventsText, stateText, versionLabel } from '../../commands/history/history.js'
 import type { EventLine, SearchAnswer } from '../console-state.js'
+import { type LiveEvent, liveHistory } from '../live-history.js'
+import { usePolling } from './connection.js'
+import { STATE_TEXT } from './labels.js'
 
 interface SearchProps {
   /** The newest events, whose aggregates the field suggests. */
   readonly lines: readonly EventLine[]
   readonly open: (eventId: string) => void
+  /** Closes the opened event, which would otherwise look like the answer to a search that found nothing. */
+  readonly close: () => void
 }
 
 /** Opens the flow of an event ID or a correlation ID. For an aggregate, it shows what `outbox history` prints. */
-export function Search({ lines, open }: SearchProps): JSX.Element {
-  const [answer, setAnswer] = useState<readonly History[] | string>('')
+export function Search({ lines, open, close }: SearchProps): JSX.Element {
+  const [answer, setAnswer] = useState<SearchAnswer | string>('')
   const searches = useRef(0)
   const search = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
     event.preventDefault()
@@ -27,10 +26,15 @@ export function Search({ lines, open }: SearchProps): JSX.Element {
     setAnswer('Searching …')
     const found = await fetchAnswer(text)
     if (mine !== searches.current) return
-    if (typeof found === 'string') return setAnswer(found)
+    if (typeof found === 'string') {
+      close()
+      return setAnswer(found)
+    }
+    const withEvents = found.histories.filter(({ events }) => events.length > 0)
     // A correlation ID can look like an aggregate. Its flow must not open beside "Found no events".
-    setAnswer(found.histories.filter(({ events }) => found.eventId === null || events.length > 0))
+    setAnswer(found.eventId === null ? found : { ...found, histories: withEvents })
     if (found.eventId !== null) open(found.eventId)
+    else if (withEvents.length === 0) close()
   }
   return (
     <>
@@ -58,8 +62,14 @@ export function Search({ lines, open }: SearchProps): JSX.Element {
         {typeof answer === 'string' ? (
           <p class="empty">{answer}</p>
         ) : (
-          answer.map((history) => (
-            <Answer key={history.outbox} history={history} isNamed={answer.length > 1} open={open} />
+          answer.histories.map((history) => (
+            <Answer
+              key={history.outbox}
+              found={history}
+              before={answer.lines}
+              isNamed={answer.histories.length > 1}
+              open={open}
+            />
           ))
         )}
       </div>
@@ -80,18 +90,26 @@ async function fetchAnswer(text: string): Promise<SearchAnswer | string> {
   }
 }
 
-function Answer({
-  history,
-  isNamed,
-  open,
-}: { readonly history: History; readonly isNamed: boolean } & Pick<SearchProps, 'open'>): JSX.Element {
+interface AnswerProps extends Pick<SearchProps, 'open'> {
+  readonly found: History
+  readonly before: SearchAnswer['lines']
+  readonly isNamed: boolean
+}
+
+function Answer({ found, before, isNamed, open }: AnswerProps): JSX.Element {
+  const aggregate = `${found.aggregateType}/${found.aggregateId}`
+  const { answer: now = before } = usePolling<readonly EventLine[]>(
+    `/lines?${new URLSearchParams({ aggregate })}`,
+  )
+  const history = liveHistory(found, { before, now })
   return (
     <>
       {isNamed && <h3>{history.outbox}</h3>}
-      {history.events.length === 0 && <p class="empty">{noEventsText(history)}</p>}
+      {history.events.length === 0 && !history.hasNewer && <p class="empty">{noEventsText(found)}</p>}
       {history.events.map((event) => (
         <Event key={event.eventId} event={event} open={open} />
       ))}
+      {history.hasNewer && <p class="gap">{aggregate} has newer events. Search again to see them.</p>}
       {[...history.skips, ...history.positions].map(({ note }) => (
         <p key={note}>{note}</p>
       ))}
@@ -104,7 +122,7 @@ function Answer({
   )
 }
 
-function Event({ event, open }: { readonly event: HistoryEvent } & Pick<SearchProps, 'open'>): JSX.Element {
+function Event({ event, open }: { readonly event: LiveEvent } & Pick<SearchProps, 'open'>): JSX.Element {
   const { eventId, type, occurredAt, correlationId, status, note, consumers } = event
   return (
     <article>
@@ -128,9 +146,12 @@ function Event({ event, open }: { readonly event: HistoryEvent } & Pick<SearchPr
         {consumers.map((consumer, place) => (
           // Two consumers can have the same name.
           <div key={place}>
-            <dt>{consumer.name}</dt>
+            <dt>{'name' in consumer ? consumer.name : consumer.consumer}</dt>
             <dd>
-              <span class={`status ${consumer.state}`}>{stateText(consumer)}</span> {consumer.note}
+              <span class={`status ${consumer.state}`}>
+                {'name' in consumer ? stateText(consumer) : STATE_TEXT[consumer.state]}
+              </span>{' '}
+              {consumer.note}
             </dd>
           </div>
         ))}

@@ -170,6 +170,11 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
   })
 
   it('is no longer red after a fix and a redrive, and shows the scheduled event as handled', async () => {
+    const found = (): Promise<string> => page.locator('.history').innerText()
+    await search('Order/2')
+    await expect.poll(found, PATIENCE).toMatch(/Mail\s+dead/)
+    // This consumer has no inbox, so only the console knows.
+    expect(await found()).toMatch(/Names\s+handled/)
     const lambda = new LambdaClient(cloud.clientConfig)
     const FunctionName = cloud.physicalId('Shop/MailFunction')
     const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
@@ -188,6 +193,7 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
     )
     await cloud.clock.advance('16m')
     await redCard().waitFor({ state: 'detached' })
+    await expect.poll(found, PATIENCE).toMatch(/Mail\s+handled/)
     await search('request-2')
     await expect.poll(tree, PATIENCE).toContain('    Mail handled')
     await search('request-1')

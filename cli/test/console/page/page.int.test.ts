@@ -122,6 +122,17 @@ it('finds an aggregate that was pasted with spaces around it', async () => {
   expect(await history().innerText()).toContain('OrderPlaced')
 })
 
+it('closes the opened event if a search finds nothing', async () => {
+  const panel = page.getByRole('region', { name: 'OrderPlaced' })
+  for (const text of ['no-such-id', 'Order/none']) {
+    await newest().getByRole('button').click()
+    await panel.waitFor()
+    await search(text)
+    await panel.waitFor({ state: 'detached' })
+  }
+  expect(complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
+})
+
 it('says that a search is too long, and does not blame the local cloud', async () => {
   await search('x'.repeat(20_000))
   await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 431')])
@@ -173,6 +184,10 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
     notice: 'outbox-dead-letter',
     errorCode: 'InvalidRow',
   })
+  await search(await newest().locator('.aggregate').innerText())
+  await history()
+    .filter({ hasText: /the outbox\s*dead/ })
+    .waitFor()
 
   await button('Put the brace back').click()
   await outcome('The brace is back')
@@ -187,6 +202,9 @@ it('shows the dead letter of a poison event, and delivers it after the repair', 
   await page.getByRole('listitem').filter({ hasText: 'Handed to audit' }).waitFor()
   await newest()
     .filter({ hasText: /published.*audit handled/ })
+    .waitFor()
+  await history()
+    .filter({ hasText: /the outbox\s*published.*audit\s*handled/ })
     .waitFor()
   await button('Close').click()
 })

@@ -14,6 +14,7 @@ async function start(port = 0): Promise<string> {
     assets: new Map([['/', { type: 'text/html', body: Buffer.from('<!doctype html>') }]]),
     states,
     search: async () => [],
+    lines: () => [],
     item: async () => ({}),
     queues: async () => [],
     open: async (eventId) => (eventId === 'unknown' ? undefined : { eventId }),

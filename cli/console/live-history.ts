@@ -1,0 +1,91 @@
+// Keeps a search's history up to date with what the console sees. The page does not search again by itself, because a
+// search receives the dead letters, which would hide them from a running `outbox redrive`.
+//
+// The page imports this file, so it imports only types.
+
+import type { ConsumerOutcome, History, HistoryEvent } from '../commands/history/history.js'
+import type { EventLine, EventStatus, HandlingLine } from './console-state.js'
+
+export interface LiveEvent extends Omit<HistoryEvent, 'consumers'> {
+  /** What the search has found, or else what the event's flow says. */
+  readonly consumers: readonly (ConsumerOutcome | HandlingLine)[]
+}
+
+export interface LiveHistory extends Omit<History, 'events'> {
+  readonly events: readonly LiveEvent[]
+  /** The aggregate has got an event since the search. */
+  readonly hasNewer: boolean
+}
+
+interface Lines {
+  /** The aggregate's remembered events when the search began. */
+  readonly before: readonly EventLine[]
+  readonly now: readonly EventLine[]
+}
+
+export function liveHistory(history: History, { before, now }: Lines): LiveHistory {
+  const events = history.events.map((event) =>
+    liveEvent(event, findEvent(before, event), findEvent(now, event)),
+  )
+  const hasProgressed = now.some((line) => statesOf(line) !== statesOf(findEvent(before, line)))
+  return {
+    ...history,
+    events,
+    // The console does not follow positions, so it can only leave out those that may have moved.
+    positions: hasProgressed ? [] : history.positions,
+    hasNewer: now.some(
+      (line) => line.outbox === history.outbox && !findEvent(before, line) && !findEvent(events, line),
+    ),
+  }
+}
+
+function findEvent<Event extends { readonly eventId: string }>(
+  events: readonly Event[],
+  wanted: { readonly eventId: string },
+): Event | undefined {
+  return events.find(({ eventId }) => eventId === wanted.eventId)
+}
+
+function statesOf(line: EventLine | undefined): string {
+  return line?.consumers.map(({ state }) => state).join() ?? ''
+}
+
+function liveEvent(
+  event: HistoryEvent,
+  before: EventLine | undefined,
+  now: EventLine | undefined,
+): LiveEvent {
+  if (now === undefined) return event
+  const hasMoved = now.status !== before?.status && now.status !== event.status
+  return {
+    ...event,
+    ...(hasMoved && { status: now.status, note: null }),
+    consumers: event.consumers.map((outcome) => {
+      const [earlier, handling] = [before, now].map((line) =>
+        line?.consumers.find(({ consumer }) => consumer === outcome.name),
+      )
+      if (handling !== undefined) return betterOf(outcome, earlier, handling)
+      return hasMoved && outcome.state === 'waiting' ? notArrived(outcome, now.status) : outcome
+    }),
+  }
+}
+
+/** The search knows more about the past, unless it has no inbox to go by. Nothing undoes `handled`. */
+function betterOf(
+  outcome: ConsumerOutcome,
+  earlier: HandlingLine | undefined,
+  handling: HandlingLine,
+): ConsumerOutcome | HandlingLine {
+  const hasChanged = handling.state !== earlier?.state || handling.note !== earlier.note
+  const knowsMore = outcome.state === 'unknown' && handling.state !== 'unknown'
+  return outcome.state !== 'handled' && (hasChanged || knowsMore) ? handling : outcome
+}
+
+const IN_OUTBOX: readonly EventStatus[] = ['pending', 'retrying', 'scheduled', 'dead']
+
+/** The search's note describes the event's former status. */
+function notArrived({ name }: ConsumerOutcome, status: EventStatus): ConsumerOutcome {
+  return IN_OUTBOX.includes(status)
+    ? { name, state: 'waiting', note: 'The event is still in the outbox.' }
+    : { name, state: 'unknown', note: 'The console has not seen the event arrive.' }
+}
