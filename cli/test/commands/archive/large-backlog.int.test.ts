@@ -115,6 +115,27 @@ describe('archive', () => {
     const printed = await runCli(['archive', 'cat', ...flags, '--bucket', bucket])
     expect(printed.out.trim().split('\n')).toHaveLength(2)
   })
+
+  it.each(['ls', 'cat'])('%s fails for a range that has left the table without an archive', async (name) => {
+    await signIn(cloud)
+    vi.stubEnv('OUTBOX_NAME', outboxName)
+    vi.stubEnv('OUTBOX_RETENTION_SECONDS', '86400')
+    const flags = [
+      '--table',
+      'gone',
+      '--bucket',
+      bucket,
+      '--endpoint-url',
+      cloud.endpoint,
+      '--region',
+      cloud.region,
+    ]
+    expect(await runCli(['archive', name, ...flags, '--since', '1d'])).toMatchObject({ code: 0 })
+    expect(await runCli(['archive', name, ...flags, '--since', '2d'])).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('may have expired, and are in no archive'),
+    })
+  })
 })
 
 it('doctor reports a deleted archive bucket', async () => {

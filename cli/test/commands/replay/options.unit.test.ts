@@ -38,6 +38,11 @@ it.each<[ReplayOptions, string | undefined]>([
   [{ since: SINCE, to: 'Shipping', consumerStack: 'Ship', rate: 5, type: ['A'] }, undefined],
   [{ resume: 'r', yes: true, rate: 5, json: true }, undefined],
   [{ history: true }, undefined],
+  [{ resume: 'r', includeOld: true }, undefined],
+  [
+    { since: SINCE, to: 'Mail', subscribed: true, includeOld: true },
+    '--include-old cannot be combined with --subscribed, which never sends what an inbox may have forgotten',
+  ],
   [{ from: 'event-bridge', since: SINCE, archive: 'all', dryRun: true }, undefined],
   [
     {},

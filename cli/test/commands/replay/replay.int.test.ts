@@ -237,7 +237,7 @@ describe('a replay of the archive', () => {
   })
 
   it('needs --include-old if it has an event that an inbox may have forgotten, and only then', async () => {
-    const hour = '2026-01-01T09'
+    const hour = '2026-02-01T09'
     await putArchiveObject(hour, '1', archivedThing('f1', 'forgotten', `${hour}:00:00.000Z`))
     const options = { since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, includeOld: undefined }
 

@@ -68,6 +68,7 @@ describe('a replay that stops early', () => {
       `${hour}:59Z`,
       '--rate',
       '20',
+      '--include-old',
       '--yes',
     ]
     const { child, ended } = startCliProcess(['replay', ...args])
@@ -89,6 +90,10 @@ describe('a replay that stops early', () => {
     expect(sentBefore).toBeLessThan(60)
     expect(await recordOf(id)).toMatchObject({ state: 'interrupted', progress: { sent: sentBefore } })
 
+    expect(await runReplay({ resume: id, includeOld: undefined })).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('add --include-old'),
+    })
     const resumed = await runReplay({ resume: id, rate: 1_000 })
     expect(JSON.parse(resumed.out)).toMatchObject({
       id,
@@ -194,7 +199,8 @@ describe('a replay that stops early', () => {
     stop()
     expect(ran.code).toBe(1)
     expect(ran.error).toContain(`You are not allowed to read the archive in bucket ${bucket}`)
-    const [, id = ''] = /Resume with: outbox replay --resume (\S+) --local/.exec(ran.error) ?? []
+    const [, id = ''] =
+      /Resume with: outbox replay --resume (\S+) --include-old --local/.exec(ran.error) ?? []
     expect(await recordOf(id)).toMatchObject({
       state: 'failed',
       reason: 'AccessDenied',
