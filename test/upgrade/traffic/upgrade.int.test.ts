@@ -60,7 +60,9 @@ async function finishWork({ cloud, write, command }: ReleasedApp, round: string)
   await cloud.clock.advance('10m')
   expect(await command('redrive', '--all', '--yes')).toContain('1 redriven')
   for (const consumer of CONSUMERS)
-    expect(await command('redrive', '--consumer', consumer, '--all', '--include-old', '--yes')).toContain('2 redriven')
+    expect(await command('redrive', '--consumer', consumer, '--all', '--include-old', '--yes')).toContain(
+      '2 redriven',
+    )
   await cloud.clock.advance('2m')
 }
 
@@ -95,7 +97,7 @@ async function deploy(app: ReleasedApp, version: Version, propsOf: PropsOf): Pro
 
 /** The inboxes know every event, whichever version has handled or archived it. */
 async function expectHarmlessReplay(app: ReleasedApp, hasArchive: boolean, round: string): Promise<void> {
-  const range = hasArchive ? ['--from', 'both', '--since', '40d'] : ['--since', '1d']
+  const range = hasArchive ? ['--from', 'both', '--since', '40d'] : ['--from', 'rows', '--since', '1d']
   const [, sent] = / (\d+) sent/.exec(await app.command('replay', ...range, '--yes')) ?? []
   expect(Number(sent)).toBe(app.writtenSince(hasArchive ? 0 : app.cloud.clock.now() - DAY))
   await app.cloud.clock.advance('5m')
