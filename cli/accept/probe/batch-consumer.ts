@@ -44,6 +44,7 @@ export function batchConsumer(client: DynamoDBDocumentClient): QueueHandler {
 function addToTotal(events: readonly ConsumedEvent[], tx: Transaction): void {
   const sum = events.reduce((total, { data }) => total + Number((data as { readonly text: string }).text), 0)
   tx.update({
+    TableName: process.env[ENVIRONMENT.inboxTableName],
     Key: itemKey('EFFECTS', TOTAL_ID),
     UpdateExpression: 'ADD #sum :sum, #events :events',
     ExpressionAttributeNames: { '#sum': 'sum', '#events': 'events' },
