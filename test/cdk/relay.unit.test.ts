@@ -6,9 +6,15 @@ import { describe, expect, it } from 'vitest'
 import { MIN_OUTAGE_SECONDS, RETRY_BUDGET_SECONDS, SETTLE_RESERVE_SECONDS } from '../../lib/cdk/relay.js'
 import { parseRelayEnvironment } from '../../lib/environment.js'
 import { RETRY_BUDGET, SETTLE_RESERVE } from '../../lib/relay/relay.js'
-import { resource, setUpOutboxStack, variables, variablesRead } from '../support/cdk/outbox-stack.js'
+import {
+  resource,
+  setUpOutboxStack,
+  variables,
+  variablesRead,
+  warningsOf,
+} from '../support/cdk/outbox-stack.js'
 import { type Attempt, simulator, TABLE } from './simulated-iam.js'
-import { expectOutboxWarning, outboxErrors } from './synth-errors.js'
+import { outboxErrors } from './synth-errors.js'
 
 const defaultTemplate = setUpOutboxStack().template()
 const FUNCTION = 'AWS::Lambda::Function'
@@ -256,9 +262,8 @@ describe('validating `relay`', () => {
     expect(setUpOutboxStack(props).template).not.toThrow()
   })
 
-  it('warns that a `parallelizationFactor` above 1 loses the order', () => {
-    const { stack } = setUpOutboxStack({ relay: { parallelizationFactor: 2 } }, ENV)
-    expectOutboxWarning(stack, 'unordered', /in any order/)
+  it('accepts a `parallelizationFactor` above 1 without a warning', () => {
+    expect(warningsOf(setUpOutboxStack({ relay: { parallelizationFactor: 2 } }, ENV).stack)).toEqual([])
   })
 
   it('the construct validates with the same time budgets that the relay uses', () => {
