@@ -126,7 +126,12 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
   })
 
   it('shows an early event as held, and as handled once its gap is filled', async () => {
-    const early = order('1', 'sent', { aggregateVersion: 4, correlationId: 'early', causationId: 'long-ago' })
+    const early = order('1', 'sent', {
+      aggregateVersion: 4,
+      correlationId: 'early',
+      causationId: 'long-ago',
+      data: { mail: 'sent', approvedAs: 5 },
+    })
     await publish(early)
     await expect
       .poll(() => page.getByRole('row').filter({ hasText: 'OrderCreated' }).count(), PATIENCE)
@@ -137,7 +142,13 @@ describe.each(['classic', 'custom'] as const)('the console of two services on a 
       .toContain('History waits Held until the earlier events of its aggregate are handled')
     await page.getByText('Caused by long-ago, which the console has forgotten').waitFor()
     expect(await redCard().count()).toBe(1)
-    await publish(order('1', 'sent', { aggregateVersion: 3, correlationId: 'late' }))
+    await publish(
+      order('1', 'sent', {
+        aggregateVersion: 3,
+        correlationId: 'late',
+        data: { mail: 'sent', approvedAs: 6 },
+      }),
+    )
     await expect.poll(tree, PATIENCE).toEqual(
       expect.arrayContaining([
         'History handled wrote HISTORY#1 / V4',

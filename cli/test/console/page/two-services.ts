@@ -3,7 +3,11 @@ import { z } from 'zod'
 
 // The functions of an app with two outboxes and six consumers. An order's `mail` says how its mail ends.
 
-const schema = z.object({ mail: z.enum(['sent', 'saved', 'fails', 'rejected']) })
+const schema = z.object({
+  mail: z.enum(['sent', 'saved', 'fails', 'rejected']),
+  /** The version of the order's approval, if 2 is taken. */
+  approvedAs: z.number().optional(),
+})
 const order = { version: 1, aggregateType: 'Order', source: 'orders', schema }
 export const created = defineEvent('OrderCreated', order)
 export const overdue = defineEvent('PaymentOverdue', { ...order, aggregateType: 'Deadline' })
@@ -54,7 +58,7 @@ const handlers: Record<string, () => unknown> = {
       {
         CreditReserved: ({ aggregateId, data }, tx) => {
           tx.delete({ Key: key(`ORDER#${aggregateId}`, 'DRAFT') })
-          tx.publish(approved.create({ aggregateId, aggregateVersion: 2, data }))
+          tx.publish(approved.create({ aggregateId, aggregateVersion: data.approvedAs ?? 2, data }))
         },
       },
       { outbox: Outbox.fromEnvironment() },
