@@ -184,7 +184,11 @@ function tableOfTheApp(): Stack {
     stream: StreamViewType.NEW_IMAGE,
   })
   table.addGlobalSecondaryIndex(OUTBOX_INDEX)
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { table, eventBus: new EventBus(stack, 'Events') })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    table,
+    eventBus: new EventBus(stack, 'Events'),
+    monitoring: {},
+  })
   outbox.guardTable()
   outbox.guardEventBus()
   outbox.addConsumer(defineConsumer('Shipping', { events: [orderPaid], effects: 'transaction' }), {
