@@ -112,7 +112,7 @@ export function logCost({ invocations, logBytes }: Pick<Usage, 'invocations' | '
 export const ITEM_OVERHEAD_BYTES = 100
 /** How long TTL is assumed to take to delete an expired item. */
 export const TTL_DELAY_DAYS = 2
-/** How long a row is stored with the default retention. */
+/** How long every way from a table to a bus is assumed to store a row, so that they can be compared. */
 const DAYS = 7 + TTL_DELAY_DAYS
 export const MONTH_DAYS = 30
 

@@ -28,8 +28,8 @@ const WITH_IDLE: readonly (Rate | 0)[] = [0, ...RATES]
 
 /** Every table of docs/cost.md that has calculated figures. */
 export function costTables(counts: Counts): readonly CostTable[] {
-  return [totals, idleWithoutCompact, lines, savings, batchSizes, fixedCounts, tableToBus, steps].map(
-    (table) => table(counts),
+  return [totals, idleByProp, lines, savings, batchSizes, fixedCounts, tableToBus, steps].map((table) =>
+    table(counts),
   )
 }
 
@@ -59,9 +59,13 @@ function furtherCost(load: Workload, template: TemplateCounts, keeper: Usage | u
   })
 }
 
+/** A shared keeper makes its calls for each consumer, but runs no more often. */
+function shareOfKeeper({ idleHour: { keeper } }: StackCounts): Usage | undefined {
+  return keeper && { ...keeper, invocations: 0 }
+}
+
 function totals({ outbox, handWritten, furtherConsumer }: Counts): CostTable {
-  // The stack's keeper makes its calls for each consumer, but runs no more often.
-  const keeper = outbox.idleHour.keeper && { ...outbox.idleHour.keeper, invocations: 0 }
+  const keeper = shareOfKeeper(outbox)
   const withOne = (rate: Rate | 0): number => monthly(workload(outbox, rate))
   const further = (rate: Rate | 0): number => furtherCost(workload(outbox, rate), furtherConsumer, keeper)
   const rows = (label: string, usd: (rate: Rate | 0) => number): Row[] => [
@@ -80,15 +84,18 @@ function totals({ outbox, handWritten, furtherConsumer }: Counts): CostTable {
   }
 }
 
-function idleWithoutCompact({ outbox, withoutCompact }: Counts): CostTable {
-  const { idleHour, metrics, essential, all } = withoutCompact
-  const row = (label: string, { template, furtherConsumer }: LayoutCounts): Row => {
-    const load = workload({ ...outbox, idleHour, metrics, template }, 0)
-    return [label, monthly(load), monthly(load) + 2 * furtherCost(load, furtherConsumer, idleHour.keeper)]
+function idleByProp({ outbox, furtherConsumer, allAlarms, ownKeepers }: Counts): CostTable {
+  const row = (label: string, layout: LayoutCounts, keeper = shareOfKeeper(outbox)): Row => {
+    const load = workload({ ...outbox, ...layout }, 0)
+    return [label, monthly(load), monthly(load) + 2 * furtherCost(load, layout.furtherConsumer, keeper)]
   }
   return {
-    header: ['USD an idle month, without `compact`', 'one consumer', 'three consumers'],
-    rows: [row('the essential alarms', essential), row('all alarms, the default', all)],
+    header: ['USD an idle month', 'one consumer', 'three consumers'],
+    rows: [
+      row('by default', { ...outbox, furtherConsumer }),
+      row("with `alarms: 'all'`", allAlarms),
+      row('with `compact: false`', ownKeepers, outbox.idleHour.keeper),
+    ],
   }
 }
 
@@ -149,11 +156,8 @@ function batchSizes({ outbox }: Counts): CostTable {
   }
 }
 
-function fixedCounts({ outbox, furtherConsumer, withoutCompact }: Counts): CostTable {
-  const layouts = [
-    { ...outbox, furtherConsumer },
-    { ...withoutCompact, ...withoutCompact.all },
-  ]
+function fixedCounts({ outbox, furtherConsumer, allAlarms }: Counts): CostTable {
+  const layouts = [{ ...outbox, furtherConsumer }, allAlarms]
   const inTemplate = (label: string, of: keyof TemplateCounts): Row => [
     label,
     ...layouts.flatMap((layout) => [layout.template[of], layout.furtherConsumer[of]]),
@@ -165,19 +169,13 @@ function fixedCounts({ outbox, furtherConsumer, withoutCompact }: Counts): CostT
       counts.consumer,
     ]),
   ]
-  const ofMapping = (label: string, state: 'idle' | 'busy'): Row => [
-    label,
-    ...layouts.flatMap(({ metrics }) => [metrics[state].mapping, 0]),
-  ]
   return {
-    header: ['how many', 'with one consumer', 'each further', 'without `compact`', 'each further'],
+    header: ['how many', 'with one consumer', 'each further', 'with all alarms', 'each further'],
     rows: [
       inTemplate('alarms', 'alarms'),
       inTemplate('metrics that the alarms read', 'alarmMetrics'),
       custom('custom metrics, idle', 'idle'),
       custom('custom metrics, with events', 'busy'),
-      ofMapping('`EventCount` metrics, idle', 'idle'),
-      ofMapping('`EventCount` metrics, with events', 'busy'),
       inTemplate('queues that Lambda polls', 'polledQueues'),
     ],
   }

@@ -22,7 +22,8 @@ function comparable({
   outbox,
   handWritten,
   furtherConsumer,
-  withoutCompact,
+  allAlarms,
+  ownKeepers,
   steps,
 }: Counts): Map<string, number> {
   const ofStack = (stack: StackCounts): object => ({
@@ -36,7 +37,8 @@ function comparable({
     outbox: ofStack(outbox),
     handWritten: ofStack(handWritten),
     furtherConsumer,
-    withoutCompact,
+    allAlarms,
+    ownKeepers,
     steps: { write, inbox, inboxWithOrder, emptySweep, ...Object.fromEntries(writes) },
   })
   // Log lines contain durations.

@@ -77,16 +77,15 @@ export interface StackCounts {
 /** Everything that the cost page is calculated from. */
 export interface Counts {
   readonly steps: EventConsumption
-  /** The README's stack, which has `compact: true`. */
+  /** The README's stack. */
   readonly outbox: StackCounts
   readonly handWritten: StackCounts
   /** What a second consumer adds to the template. */
   readonly furtherConsumer: TemplateCounts
-  /** What differs without `compact`. The set of alarms changes only the template. */
-  readonly withoutCompact: Pick<StackCounts, 'idleHour' | 'metrics'> & {
-    readonly all: LayoutCounts
-    readonly essential: LayoutCounts
-  }
+  /** What differs with `alarms: 'all'`. */
+  readonly allAlarms: LayoutCounts & Pick<StackCounts, 'metrics'>
+  /** What differs with `compact: false`. */
+  readonly ownKeepers: LayoutCounts
 }
 
 const FILE = new URL('counts.json', import.meta.url)

@@ -31,23 +31,22 @@ export const HANDLERS: readonly string[] = [
 ]
 export const CONSUMER_NAME = 'Shipping'
 
-/** `compact` is the README's layout. The others name the set of alarms of an outbox without `compact`. */
-export type Layout = 'compact' | 'essential' | 'all'
+/** `default` is the README's stack. The others add `alarms: 'all'` or `compact: false`. */
+export type Layout = 'default' | 'allAlarms' | 'ownKeepers'
 
 /** The README's stack: an outbox with a topic, a writer with an idempotency key, and a consumer with an inbox. */
 export function outboxStack(
   app: App,
   codeOf: CodeOf,
-  layout: Layout = 'compact',
+  layout: Layout = 'default',
   consumers: readonly string[] = [CONSUMER_NAME],
 ): Stack {
   const stack = new Stack(app, 'Shop')
   const topic = new Topic(stack, 'Alarms')
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'shop.orders',
-    ...(layout === 'compact'
-      ? { compact: true, monitoring: { topic, alarms: 'recommended' } }
-      : { monitoring: { topic, alarms: layout } }),
+    monitoring: { topic, ...(layout === 'allAlarms' && { alarms: 'all' }) },
+    ...(layout === 'ownKeepers' && { compact: false }),
   })
   outbox.grantReadWrite(appFunction(stack, 'Writer', codeOf('transact-with-key')))
   const table = appTable(stack, 'Shipments', 'obExpiresAt')

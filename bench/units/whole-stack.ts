@@ -58,18 +58,14 @@ export async function countStacks({ log, isTiny }: BenchRun): Promise<Omit<Count
     }
     const outbox = await count('outbox', outboxStack)
     const handWritten = await count('hand-written', handWrittenStack)
-    // An event uses the same without `compact`, so a short run is enough to count the rest.
-    const { idleHour, metrics } = await count('default', (app) => outboxStack(app, codeOf, 'all'), true)
+    // An event uses the same with all alarms, so a short run is enough to count their metrics.
+    const { metrics } = await count('all-alarms', (app) => outboxStack(app, codeOf, 'allAlarms'), true)
     return {
       outbox,
       handWritten,
-      furtherConsumer: countLayout(codeOf, 'compact').furtherConsumer,
-      withoutCompact: {
-        idleHour,
-        metrics,
-        all: countLayout(codeOf, 'all'),
-        essential: countLayout(codeOf, 'essential'),
-      },
+      furtherConsumer: countLayout(codeOf, 'default').furtherConsumer,
+      allAlarms: { ...countLayout(codeOf, 'allAlarms'), metrics },
+      ownKeepers: countLayout(codeOf, 'ownKeepers'),
     }
   } finally {
     await rm(folder, { recursive: true })
@@ -130,7 +126,7 @@ async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_E
   return usage
 }
 
-/** Under load, some sweep of each hour finds an event that is on its way. Only then does a compact outbox report that count. */
+/** Under load, some sweep of each hour finds an event that is on its way. Only then does the sweeper report that count. */
 async function sweepWithPendingEvent(cloud: LocalCloud): Promise<void> {
   await updateMapping(cloud, 'Relay', { Enabled: false })
   await writeOrder(cloud)

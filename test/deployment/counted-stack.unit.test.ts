@@ -3,12 +3,12 @@ import { expect, it } from 'vitest'
 import { recordedCounts } from '../../bench/units/counts.js'
 import { countLayout } from '../../bench/units/stacks.js'
 
-const { outbox, furtherConsumer, withoutCompact } = recordedCounts()
+const { outbox, furtherConsumer, allAlarms, ownKeepers } = recordedCounts()
 
 it.each([
-  ['compact', { template: outbox.template, furtherConsumer }],
-  ['essential', withoutCompact.essential],
-  ['all', withoutCompact.all],
+  ['default', { template: outbox.template, furtherConsumer }],
+  ['allAlarms', { template: allAlarms.template, furtherConsumer: allAlarms.furtherConsumer }],
+  ['ownKeepers', ownKeepers],
 ] as const)(
   'has the alarms and the polled queues that the cost page was calculated with: %s',
   (layout, recorded) => {
@@ -16,7 +16,3 @@ it.each([
     expect(counted, 'Run `npm run bench -- money`, and copy its tables to docs/cost.md').toEqual(recorded)
   },
 )
-
-it("was counted while the stack's keeper did as much as a consumer's own", () => {
-  expect(outbox.idleHour.keeper).toEqual(withoutCompact.idleHour.keeper)
-})
