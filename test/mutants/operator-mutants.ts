@@ -10,6 +10,13 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/verify/verdict.unit.test.ts',
   },
   {
+    without: "counting an event's age from before its publication, when an inbox may already have had it",
+    file: 'cli/commands/shared/outcomes/outcome.ts',
+    text: 'event.dueAt ?? dueTime(',
+    instead: 'event.publishedAt ?? dueTime(',
+    killedBy: 'cli/test/commands/verify/verdict.unit.test.ts',
+  },
+  {
     without: "the wait for SQS's counts before `verify` calls an event missing",
     file: 'cli/commands/verify/consumer-reconciler.ts',
     text: 'startedAt - MAX_TRANSIT_MS',

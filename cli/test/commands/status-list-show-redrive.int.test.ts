@@ -295,7 +295,7 @@ describe('outbox show', () => {
     const found = await runCli(['show', eventId, local, '--aggregate', 'Thing/done'])
     expect(found.code).toBe(0)
     expect(mask(found)).toContain(
-      'status  PUBLISHED\nnext  nothing to do; the row expires at <time> (in <week>)\n',
+      'status  PUBLISHED\nnext  nothing to do; the row expires at <time> (in <30 days>)\n',
     )
     expect(found.out).toContain('"secret of done"')
     expect(await runCli(['show', eventId, local, '--aggregate', 'Thing/other'])).toMatchObject({
