@@ -40,6 +40,8 @@ describe('errorText', () => {
     ['a URL inside a query', 'https://a.test?next=https://b.test/secret', 'https://a.test?…'],
     ['a query in quotes', 'Cannot reach "https://a.test/?secret".', 'Cannot reach "https://a.test/?…".'],
     ['the query of an address without a scheme', 'from a.test/x?key=secret', 'from a.test/x?…'],
+    ['the parameters after a space', 'https://a.test?q=green tea&key=secret', 'https://a.test?… tea&…'],
+    ['a query whose names begin with `$`', 'GET /x?$top=1&sig=secret', 'GET /x?…'],
     ['a token in a fragment', 'https://a.test/#access_token=secret', 'https://a.test/#…'],
     [
       'the password of a second URL',
