@@ -128,6 +128,12 @@ const FAILING: [string, () => unknown, string | undefined, string][] = [
   ['an Effect of version 3', () => effectValue(EFFECT), ...NOT_RUN],
   ['an Effect of version 4', () => effectValue({ '~effect/Effect': {} }), ...NOT_RUN],
   ['a generator', steps, ...NOT_RUN],
+  // Node 20 has no such iterators.
+  [
+    'the `map` of an iterator',
+    () => ({ next: () => ({ done: true }), [Symbol.toStringTag]: 'Iterator Helper' }),
+    ...NOT_RUN,
+  ],
   ['an async generator', pages, ...NOT_RUN],
   ['a list whose last element is an Observable', () => [undefined, 'sent', new Observable()], ...NOT_RUN],
   ['a new event', () => payment('o-2'), ...NOT_PUBLISHED],
@@ -183,6 +189,7 @@ const ORDINARY: Record<string, unknown> = {
   '`success: false`': { success: false },
   'a `left`': { _tag: 'Left', left: refusal },
   'a decision to reject': { status: 'rejected', reason: 'Out of stock' },
+  'a list of decisions': [{ status: 'approved' }, { status: 'rejected', reason: 'Out of stock' }],
   'rejected rows': [{ id: 1, status: 'rejected', reason: 'Out of stock' }],
   'an entity with the methods `subscribe` and `next`': new Customer(),
   "Effect's Option": effectValue({ ...EFFECT, _tag: 'Some', value: 1 }),
