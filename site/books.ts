@@ -35,11 +35,7 @@ export function books(): Book[] {
     for (const path of paths) taken.add(path)
     return { title, entries: paths.map((path) => ({ path, label: titleOf(path) })) }
   }
-  const sections = [
-    take('Reference', 'docs/reference/'),
-    take('Design decisions', 'docs/decisions/'),
-    take('More', ''),
-  ]
+  const sections = [take('Reference', 'docs/reference/'), take('More', '')]
   return [...indexed, { index: REFERENCE_INDEX, sections }]
 }
 

@@ -21,11 +21,12 @@ export const repositoryPages: RspressPlugin = {
   },
 }
 
-/** The README, the changelog, all Markdown in docs/, and every file that they link to. */
+/** The README, the changelog, all Markdown in docs/ but the contributors' decisions, and every file that they link to. */
 export function findFiles(): string[] {
   const docs = readdirSync(`${ROOT}docs`, { recursive: true, encoding: 'utf8' })
     .filter(isMarkdown)
     .map((name) => `docs/${name.replaceAll(sep, '/')}`)
+    .filter((path) => !path.startsWith('docs/decisions/'))
   const files = new Set(['README.md', 'CHANGELOG.md', ...docs.toSorted()])
   for (const file of files)
     if (isMarkdown(file)) for (const target of linkedFiles(read(file), posix.dirname(file))) files.add(target)
@@ -55,9 +56,8 @@ function sourcePage(path: string): string {
   return `---\nsearch: false\n---\n\n# ${path}\n\n~~~~${language}\n${text.trimEnd()}\n~~~~\n`
 }
 
-/** All pages, except those that only keep an earlier release's links alive. */
 export function listedPages(): string[] {
-  return findFiles().filter((path) => isMarkdown(path) && !titleOf(path).endsWith(' has moved'))
+  return findFiles().filter(isMarkdown)
 }
 
 export function titleOf(path: string): string {
