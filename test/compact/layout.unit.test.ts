@@ -126,6 +126,7 @@ describe('the default stack', () => {
     const own = withConsumers(3, () => ({ compact: false }))
     expect(keepersIn(own)).toEqual(['OutboxC0Keeper', 'OutboxC1Keeper', 'OutboxC2Keeper'])
     expect(others(own)).toEqual(others(three))
+    expect([ours(own).length, alarmsOf(own).size]).toEqual([114, 29])
   })
 
   it("gives a monitoring of your own the outbox's eight recommended alarms", () => {
