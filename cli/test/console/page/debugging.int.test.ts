@@ -332,7 +332,8 @@ describe('a long flow, and a week later', () => {
     const { Environment } = await lambda.send(new GetFunctionConfigurationCommand({ FunctionName }))
     const Variables = { ...Environment?.Variables, IS_FIXED: 'true' }
     await lambda.send(new UpdateFunctionConfigurationCommand({ FunctionName, Environment: { Variables } }))
-    expect(await runCli([...words, '--yes'])).toMatchObject({ code: 0 })
+    // The mail is an outside effect, and its dead letter is over a day old.
+    expect(await runCli([...words, '--include-old', '--yes'])).toMatchObject({ code: 0 })
     await redCard().waitFor({ state: 'detached' })
     expect(cloud.warnings().join()).not.toContain('A listener failed')
   })
