@@ -18,11 +18,13 @@ interface Trouble extends Pick<Scenario, 'lambda'> {
   /** What the provider does instead of charging, if anything. */
   readonly refusal?: (world: World) => unknown
   readonly pause?: readonly [from: number, to: number]
+  /** Whether a second message of the event is sent when the pause begins, as a duplicate or by a redrive. */
+  readonly isSentAgain?: boolean
   readonly hours: number
 }
 
 /** Sends one event. Its provider remembers a key for a day. */
-async function simulate(kind: Kind, { afterCharge, refusal, pause, lambda, hours }: Trouble) {
+async function simulate(kind: Kind, { afterCharge, refusal, pause, isSentAgain, lambda, hours }: Trouble) {
   const chargedAt: number[] = []
   const scenario = {
     lambda,
@@ -32,6 +34,7 @@ async function simulate(kind: Kind, { afterCharge, refusal, pause, lambda, hours
       if (pause === undefined) return
       await sleep(pause[0])
       scenario.isMappingOff = true
+      if (isSentAgain) send('fee', { messageId: 'fee again' })
       await sleep(pause[1] - pause[0])
       scenario.isMappingOff = false
       // A new message wakes the modelled pollers.
@@ -69,6 +72,10 @@ describe.each(Object.entries(OUTSIDE))('a consumer (%s) charges once', (_, kind)
     ['it is paused for two days after a lost answer', { afterCharge: once(loseAnswer), ...TWO_DAYS }],
     ['it is paused for two days after a crash', { afterCharge: once(crash), ...TWO_DAYS }],
     [
+      'its second message first comes after such a pause',
+      { afterCharge: once(loseAnswer), isSentAgain: true, ...TWO_DAYS },
+    ],
+    [
       'it is throttled for over a day after a lost answer',
       { afterCharge: once(loseAnswer), lambda: throttles(1, 25 * HOUR), hours: 26 },
     ],
@@ -77,6 +84,7 @@ describe.each(Object.entries(OUTSIDE))('a consumer (%s) charges once', (_, kind)
   })
 
   it.each<[string, Trouble]>([
+    ['its duplicate comes two days after a success', { isSentAgain: true, ...TWO_DAYS }],
     ['its first try comes after a day of throttling', { lambda: throttles(0, 25 * HOUR), hours: 26 }],
     [
       'its retry comes ten minutes after `giveUpAfter`',

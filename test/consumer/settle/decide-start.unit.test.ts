@@ -27,10 +27,19 @@ interface Case extends Partial<Parameters<typeof decideStart>[2]> {
   readonly failingFor?: number
   /** @default - a day */
   readonly receivedFor?: number
+  /** @default - `receivedFor` */
+  readonly sentFor?: number
 }
 
-function decide({ attempt = 5, failingFor = 0, receivedFor = 24 * HOUR, ...facts }: Case): string {
-  const age = { firstReceivedAt: 0, secondsSinceFirstReceive: receivedFor, secondsSinceSent: 24 * HOUR }
+function decide({
+  attempt = 5,
+  failingFor = 0,
+  receivedFor = 24 * HOUR,
+  sentFor = receivedFor,
+  ...facts
+}: Case): string {
+  const firstReceivedAt = (24 * HOUR - receivedFor) * 1000
+  const age = { firstReceivedAt, secondsSinceFirstReceive: receivedFor, secondsSinceSent: sentFor }
   const start = decideStart(
     SCHEDULE,
     { ...age, attempt, number: 2, secondsSinceFirstTry: failingFor },
@@ -39,6 +48,15 @@ function decide({ attempt = 5, failingFor = 0, receivedFor = 24 * HOUR, ...facts
   if (typeof start === 'string') return start
   return start.kind === 'notStarted' ? start.reason : reasonOf(start.error)
 }
+
+it.each([false, true])(
+  'a redriven message has `giveUpAfter` and 15 minutes to come (rate limit: %s)',
+  (waitsForTurns) => {
+    const redriven = { attempt: 1, receivedFor: 0, lookup: triedBefore(20 * HOUR), waitsForTurns }
+    expect(decide({ ...redriven, sentFor: HOUR + 900 })).toBe('prepareAndRun')
+    expect(decide({ ...redriven, sentFor: HOUR + 901 })).toBe('RetryTooLate')
+  },
+)
 
 describe('without a rate limit', () => {
   it.each<[string, Case, string]>([
@@ -53,10 +71,19 @@ describe('without a rate limit', () => {
     ['a former follower', { leadsGroup: true, attempt: BLOCKING + 1 }, 'prepareAndRun'],
     [
       'a retry 15 minutes after `giveUpAfter`',
-      { lookup: triedBefore(0), receivedFor: HOUR + 900 },
+      { lookup: triedBefore(0), receivedFor: HOUR + 900, failingFor: HOUR + 900 },
       'prepareAndRun',
     ],
-    ['a later retry', { lookup: triedBefore(0), receivedFor: HOUR + 901 }, 'RetryTooLate'],
+    [
+      'a later retry',
+      { lookup: triedBefore(0), receivedFor: HOUR + 901, failingFor: HOUR + 901 },
+      'RetryTooLate',
+    ],
+    [
+      'a timely retry after a backlog',
+      { lookup: triedBefore(10), receivedFor: 10, failingFor: 10, sentFor: 20 * HOUR },
+      'prepareAndRun',
+    ],
     ['a very late first try', { failingFor: 24 * HOUR }, 'prepareAndRun'],
     ['a very late duplicate', { lookup: found({ status: 'COMPLETED' }) }, 'prepareAndRun'],
   ])('%s: %j leads to %s', (_, facts, expected) => {
@@ -74,7 +101,6 @@ describe('with a rate limit', () => {
     ['a later retry', { failingFor: HOUR + 901 }, 'RetryTooLate'],
     ['a recent crash after a long wait', { lookup: triedBefore(HOUR + 900) }, 'prepareAndRun'],
     ['an earlier crash', { lookup: triedBefore(HOUR + 901) }, 'RetryTooLate'],
-    ['a redriven message', { lookup: triedBefore(20 * HOUR), receivedFor: HOUR }, 'prepareAndRun'],
     [
       'a very late duplicate',
       { lookup: found({ status: 'COMPLETED' }), failingFor: 20 * HOUR },

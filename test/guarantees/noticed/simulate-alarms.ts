@@ -49,6 +49,8 @@ export interface Conditions {
 }
 
 interface Sent {
+  /** For a second message of the same event. @default - the event's ID */
+  readonly messageId?: string
   /** @default - one of its own */
   readonly aggregate?: string
   /** @default 1 */
@@ -169,7 +171,16 @@ export async function simulateAlarms(
     ...{ time, sleep, random },
     send(
       id,
-      { aggregate = id, version = 1, schemaVersion, isSkipped, age = 0, wasReceived, consumer = 0 } = {},
+      {
+        aggregate = id,
+        version = 1,
+        schemaVersion,
+        isSkipped,
+        age = 0,
+        wasReceived,
+        consumer = 0,
+        messageId = id,
+      } = {},
     ) {
       const type = isSkipped && !kind.asksForTurns ? 'Other' : 'Job'
       const input = { aggregateId: aggregate, aggregateVersion: version, data: isSkipped ? '' : id }
@@ -182,7 +193,7 @@ export async function simulateAlarms(
       })
       bodies.set(id, JSON.stringify(envelope))
       consumers[consumer]?.queue.send(
-        id,
+        messageId,
         String(bodies.get(id)),
         aggregate,
         Date.now() - age * 1000,
