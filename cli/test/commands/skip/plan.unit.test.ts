@@ -141,6 +141,11 @@ describe('planBack', () => {
       situation(9, '5:failed 9:handled 1:handled', 2),
       /Redrive or drop/,
     ],
+    [
+      'while an event from before the restart may still come, even with --force',
+      situation(2, '2:handled 3:row', 1, true),
+      /Version 3 is row.*wait until it has run/,
+    ],
   ])('refuses to move %s', (_, given, message) => {
     expect(() => planBack(given)).toThrow(message)
   })
@@ -177,6 +182,8 @@ describe('planBack for a stopped aggregate', () => {
     ['with new events beyond the position', stopped(2, '2:handled | 1:failed 2:failed 3:failed 4:held', 1)],
     ['although the earlier events have left the outbox', stopped(2, '| 1:failed 2:failed 3:failed', 1)],
     ['although its last event had no handler', stopped(3, '2:handled 3:row | 1:failed', 1)],
+    ['with a new event on its way beyond the position', stopped(2, '2:handled | 1:failed 3:row', 1)],
+    ['once a lost earlier event is skipped', stopped(4, '2:handled 3:row 4:row | 1:failed', 1)],
     ['with a new event that has not arrived yet', stopped(2, '2:handled | 1:row | 2:failed', 1)],
     ['after the new events that have run as `old`', stopped(5, '5:handled | 1:row 2:handled | 3:failed', 3)],
     ['where it is, after a rollback', stopped(2, '2:handled | 1:handled 2:handled 3:failed', 3)],
@@ -198,6 +205,11 @@ describe('planBack for a stopped aggregate', () => {
       'while an earlier event is held, even with --force',
       stopped(2, '2:handled | 4:held | 1:failed', 1, true),
       /run with --to 4/,
+    ],
+    [
+      'while earlier events may still come, even with --force',
+      stopped(2, '2:handled | 3:row 4:row | 1:failed', 1, true),
+      /wait until it has run.*skip it with --to 5 --force/,
     ],
     ['while an earlier event is dead', stopped(2, '1:failed 2:handled | 1:failed', 1), /Redrive or drop/],
   ])('refuses to move %s', (_, given, message) => {
