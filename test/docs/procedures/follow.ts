@@ -106,9 +106,11 @@ export async function follow(page: string, heading: string, reading: Reading = {
     await cloud.clock.advance('1m')
     const awaited =
       /Wait until|Repeat/.test(step) && commands.findLast((one) => one.startsWith('npx outbox '))
+    // After `resume`, a step waits for the backlog, whatever the earlier steps have waited for.
+    const wanted = step.includes('0 `pending`, or only') ? /^pending +0$/m : until
     for (const command of commands) {
       const stack = /^npx cdk deploy (?:--exclusively )?(\w+)$/.exec(command)?.[1]
-      if (command === awaited) printed += await repeatUntil(command, until)
+      if (command === awaited) printed += await repeatUntil(command, wanted)
       else if (command.startsWith('npx outbox ')) printed += await type(command)
       else if (stack !== undefined) await deploy(Object.assign({}, ...remaining), stack)
       else if (command.startsWith('npx cdk deploy') && remaining.length > 0)

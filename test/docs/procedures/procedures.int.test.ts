@@ -376,7 +376,6 @@ describe('with a retry, a dead letter and reminders waiting', () => {
   it('both outboxes move to another bus, and no consumer misses an event', async () => {
     const printed = await follow(CHANGE, 'Move to another bus', {
       changes: [{ hasCompanyBus: true }],
-      until: /^pending +0$/m,
       // The stock service has an outbox and a consumer on the old bus too. A resend would hide a missed event.
       fill: (command) =>
         [...new Set([command, command.replace(/Shop|Team/, 'Stock')])].map((one) =>
