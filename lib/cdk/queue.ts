@@ -115,7 +115,7 @@ function throttlingAdvice(mapping: EventSourceMapping, reserved: number | undefi
   if (reserved === 0)
     return 'Its `reservedConcurrentExecutions` is 0. To pause it, disable the event source mapping instead.'
   if (reserved < MIN_MAPPING_CONCURRENCY)
-    return `Its \`reservedConcurrentExecutions\` is ${reserved}, but \`maxConcurrency\` cannot be less than ${MIN_MAPPING_CONCURRENCY}. Reserve at least ${MIN_MAPPING_CONCURRENCY}. To handle an aggregate's events one at a time, use \`fifo\` or \`hold\`.`
+    return `Its \`reservedConcurrentExecutions\` is ${reserved}, but \`maxConcurrency\` cannot be less than ${MIN_MAPPING_CONCURRENCY}. Reserve at least ${MIN_MAPPING_CONCURRENCY}. To handle an aggregate's events one at a time, use \`fifo\` or an \`order\`.`
   const limit = finalNumber(mapping, LIMIT)
   return limit !== undefined && limit > reserved
     ? `Its \`reservedConcurrentExecutions\` is ${reserved}, but \`maxConcurrency\` is ${limit}. Leave \`maxConcurrency\` out, or reserve at least ${limit}.`
