@@ -198,6 +198,11 @@ describe('aspects and overrides', () => {
   it('synth only warns about an override of the table that a condition decides', () => {
     const { stack, outbox } = setUpOutboxStack()
     override(outbox.table, 'TimeToLiveSpecification.Enabled', Fn.conditionIf('IsProduction', true, false))
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/needs time to live.*overridden/)])
+    const [on, off] = ['NEW_IMAGE', 'KEYS_ONLY'].map((StreamViewType) => ({ StreamViewType }))
+    override(outbox.table, 'StreamSpecification', Fn.conditionIf('IsProduction', on, off))
+    expect(warningsOf(stack)).toEqual([
+      expect.stringMatching(/needs a stream.*overridden/),
+      expect.stringContaining("Only the deployment knows the table's time to live"),
+    ])
   })
 })

@@ -1,6 +1,8 @@
 import { Duration, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
 import {
   AttributeType,
+  type ITable,
   MultiRegionConsistency,
   StreamViewType,
   Table,
@@ -9,6 +11,7 @@ import {
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { defineConsumer } from '../../../lib/consumer/setup/define-consumer.js'
+import { ENVIRONMENT } from '../../../lib/environment.js'
 import {
   type ConsumerStackProps,
   handlerFunction,
@@ -16,7 +19,7 @@ import {
   TRANSACTIONAL,
   type UntypedProps,
 } from '../../support/cdk/consumer-stack.js'
-import { messageOf, resource } from '../../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack, variables } from '../../support/cdk/outbox-stack.js'
 import { orderPaid } from '../../support/events.js'
 import { consumerErrors } from '../synth-errors.js'
 
@@ -289,5 +292,44 @@ describe('two consumers with the same name', () => {
     const handler = handlerFunction(stack, 'Other')
     outbox.addConsumer(billing, { consumerName: 'Shipping', handler })
     expect(template).not.toThrow()
+  })
+})
+
+describe("an inbox in the outbox's table", () => {
+  const keys = { partitionKey: 'PK', sortKey: 'SK' }
+  const tableArn = 'arn:aws:dynamodb:eu-west-1:111122223333:table/orders'
+  const imported = (stack: Stack) => ({
+    table: TableV2.fromTableAttributes(stack, 'Orders', {
+      tableArn,
+      tableStreamArn: `${tableArn}/stream/2026`,
+    }),
+    tableHas: { ownerIndex: true, timeToLive: true, newImages: true },
+  })
+
+  it.each<[string, (stack: Stack) => object, (other: Stack, table: ITable) => ITable]>([
+    ['the outbox has created it', () => ({}), (_, table) => table],
+    ['the outbox has imported it', imported, (_, table) => table],
+    [
+      'the app imports it by its ARN',
+      () => ({}),
+      (other, table) => TableV2.fromTableArn(other, 'T', table.tableArn),
+    ],
+    [
+      'the app imports it by its name',
+      () => ({}),
+      (other, table) => Table.fromTableName(other, 'T', table.tableName),
+    ],
+  ])('has its keys and TTL attribute, if %s', (_, props, tableOf) => {
+    const { stack, outbox } = setUpOutboxStack((stack) => ({ keys, ttlAttribute: 'until', ...props(stack) }))
+    const other = new Stack(stack.node.root, 'Team')
+    outbox.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'outside' }), {
+      handler: handlerFunction(other, 'Handler'),
+      inbox: { table: tableOf(other, outbox.table) },
+    })
+    expect(variables(Template.fromStack(other), 'Handler')).toMatchObject({
+      [ENVIRONMENT.inboxPartitionKey]: 'PK',
+      [ENVIRONMENT.inboxSortKey]: 'SK',
+      [ENVIRONMENT.inboxTtlAttribute]: 'until',
+    })
   })
 })

@@ -1,8 +1,8 @@
-import type { Stack } from 'aws-cdk-lib'
+import { CfnParameter, type Stack } from 'aws-cdk-lib'
 import { AttributeType, ProjectionType, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import { OUTBOX_INDEX } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
-import { messageOf, resource, setUpOutboxStack } from '../../support/cdk/outbox-stack.js'
+import { messageOf, resource, setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 
 const STRING = AttributeType.STRING
 
@@ -160,4 +160,17 @@ describe('an unsuitable table of this app', () => {
     for (const error of ['keys are `id` alone', 'must be a string', 'a stream', 'time to live', 'the index'])
       expect(message).toContain(error)
   })
+})
+
+it('only warns of a TTL attribute that the deployment decides', () => {
+  const { stack } = setUpOutboxStack((stack) => ({
+    ttlAttribute: 'until',
+    table: new TableV2(stack, 'Orders', {
+      ...suitable,
+      timeToLiveAttribute: new CfnParameter(stack, 'Ttl').valueAsString,
+    }),
+  }))
+  expect(warningsOf(stack)).toEqual([
+    expect.stringMatching(/outbox expects it on `until`.*serverless-outbox:ttlAttribute/),
+  ])
 })
