@@ -72,3 +72,28 @@ it('an outbox does not wait for the stack of its monitoring', () => {
   expect(waits(stack)).toEqual([POLICY])
   expect(stack.dependencies).toEqual([])
 })
+
+it.each<[string, string, unknown, boolean]>([
+  ['plain text', 'Properties.Description', 'Beat', true],
+  ['text in `Fn::Sub`', 'Properties.Description', { 'Fn::Sub': `Beat \${!Beat}` }, true],
+  ['`Ref`', 'Properties.Description', { Ref: 'Beat' }, false],
+  ['`Fn::GetAtt` with a list', 'Properties.Description', { 'Fn::GetAtt': ['Beat', 'Arn'] }, false],
+  ['`Fn::GetAtt` with a dot', 'Properties.Description', { 'Fn::GetAtt': 'Beat.Arn' }, false],
+  ['`Fn::Sub`', 'Properties.Description', { 'Fn::Sub': `\${AWS::Region} \${Beat.Arn}` }, false],
+  ['`Fn::Sub` with variables', 'Properties.Description', { 'Fn::Sub': [`\${Beat}`, {}] }, false],
+  [
+    'a variable of `Fn::Sub`',
+    'Properties.Description',
+    { 'Fn::Sub': [`\${a}`, { a: { Ref: 'Beat' } }] },
+    false,
+  ],
+  ['`DependsOn`', 'DependsOn', 'Beat', false],
+])("only a reference stops a dependency, if the alarm's logical ID is in %s", (_, path, value, isAdded) => {
+  const { stack, outbox } = setUpOutboxStack()
+  const alarm = outbox.monitoring?.alarms.noHeartbeat.node.defaultChild as CfnResource
+  const schedule = outbox.node.findChild('SweepSchedule').node.defaultChild as CfnResource
+  alarm.overrideLogicalId('Beat')
+  schedule.addOverride(path, value)
+  const { Resources } = Template.fromStack(stack, { skipCyclicalDependenciesCheck: true }).toJSON()
+  expect(Resources.Beat.DependsOn).toEqual(isAdded ? [stack.resolve(schedule.logicalId)] : undefined)
+})
