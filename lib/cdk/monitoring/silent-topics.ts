@@ -1,14 +1,16 @@
-// Tells the user at synth if an alarm goes to a topic of the app that notifies nobody. The findings are notes, because
-// subscriptions and policies can also be set outside the app.
+// Tells the user at synth if an alarm goes to a topic of the app that notifies nobody. A wrong key is an error. The other
+// findings are notes, because subscriptions and policies can also be set outside the app.
 
 import { CfnResource } from 'aws-cdk-lib'
 import { CfnTopic } from 'aws-cdk-lib/aws-sns'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
+import { namesManagedKey } from '../encryption-key.js'
 import { finalProperty, finalReferences, member } from '../synth/final-values.js'
 import { oncePerStage } from '../synth/finished-app.js'
 import { isResource } from '../synth/resource-type.js'
 import { addNotes, type Warning } from '../synth/validation.js'
+import { reportManagedKey } from './topic.js'
 
 /** For each resource type, the property that names its topics. */
 type TopicProperties = Readonly<Record<string, string>>
@@ -39,9 +41,11 @@ export function reportSilentTopics(alarm: CfnResource): void {
   alarm.node.addValidation({
     validate: () => {
       if (String(finalProperty(alarm, 'actionsEnabled')) === 'false') return []
-      for (const target of finalReferences(alarm, 'alarmActions'))
-        if (isResource(target, CfnTopic)) addNotes(target, checkTopic(target))
-      return []
+      const topics = finalReferences(alarm, 'alarmActions').filter((target) => isResource(target, CfnTopic))
+      for (const topic of topics) addNotes(topic, checkTopic(topic))
+      return topics
+        .filter((topic) => namesManagedKey(finalProperty(topic, 'kmsMasterKeyId'), 'sns'))
+        .flatMap((topic) => reportManagedKey(alarm, topic))
     },
   })
 }

@@ -88,6 +88,15 @@ describe('a consumer without a `monitoring` prop', () => {
     expect(synthesise).not.toThrow()
   })
 
+  it.each(['consumerDeadLetters', 'consumerStalled'] as const)(
+    'fails synth with an action on only %s',
+    (name) => {
+      const { outbox, addShipping, synthesise } = setUp()
+      outbox.monitoring?.monitorConsumer(addShipping())[name].addAlarmAction(action)
+      expect(synthesise).toThrow(/the alarms of Shipping would notify nobody.*`consumer-stalled`/)
+    },
+  )
+
   it('is not one whose own prop is `{}`, whoever watches it', () => {
     const { outbox, addAudit, synthesise } = setUp()
     outbox.monitoring?.monitorConsumer(addAudit({}))
@@ -99,9 +108,7 @@ describe("an outbox's alarms without an action", () => {
   it('are only a note for an app without a consumer, even without a `monitoring` prop', () => {
     const { stack } = setUpOutboxStack({ monitoring: undefined })
     expect(warningsOf(stack)).toEqual([])
-    expect(notesOf(stack)).toEqual([
-      expect.stringContaining('The dead-letter alarms of the outbox notify nobody'),
-    ])
+    expect(notesOf(stack)).toEqual([expect.stringContaining('Alarms of the outbox notify nobody')])
   })
 
   it('are one warning with the fix for an app with consumers', () => {
@@ -110,7 +117,7 @@ describe("an outbox's alarms without an action", () => {
       outbox.addConsumer(definition, { handler: handlerFunction(stack, definition.name) })
 
     const [warning, ...others] = warningsOf(stack)
-    expect(warning).toContain('The dead-letter alarms of the outbox, Shipping, Audit notify nobody')
+    expect(warning).toContain('Alarms of the outbox, Shipping, Audit notify nobody')
     expect(warning).toContain('`new TransactionalOutbox(this, id, { monitoring: { topic } })`')
     expect([...others, ...notesOf(stack)]).toEqual([])
   })
@@ -123,14 +130,18 @@ describe("an outbox's alarms without an action", () => {
   })
 
   it.each([
-    ['every other alarm', false, [expect.stringContaining('of the outbox, Audit notify nobody')]],
-    ['only the dead-letter alarms', true, []],
-  ])('are judged by their dead letters, with an action on %s', (_, onDeadLetters, warnings) => {
+    [
+      'all but the dead-letter alarms',
+      /(?<!deadLetters)$/i,
+      [expect.stringContaining('of the outbox, Audit notify nobody')],
+    ],
+    ['only the dead-letter alarms', /deadLetters$/i, [expect.stringContaining('of Audit notify nobody')]],
+    ['those and `consumer-stalled`', /deadLetters$|stalled/i, []],
+  ])('are judged by those that report a loss, with an action on %s', (_, heard, warnings) => {
     const { stack, outbox } = setUpOutboxStack()
     const consumer = outbox.addConsumer(audit, { handler: handlerFunction(stack) })
     const alarms = { ...outbox.monitoring?.alarms, ...outbox.monitoring?.monitorConsumer(consumer) }
-    for (const [name, alarm] of Object.entries(alarms))
-      if (/deadLetters$/i.test(name) === onDeadLetters) alarm.addAlarmAction(action)
+    for (const [name, alarm] of Object.entries(alarms)) if (heard.test(name)) alarm.addAlarmAction(action)
     expect(warningsOf(stack)).toEqual(warnings)
   })
 
@@ -141,7 +152,7 @@ describe("an outbox's alarms without an action", () => {
     for (const alarm of Object.values(monitoring.alarms)) alarm.addAlarmAction(action)
 
     expect(warningsOf(stack)).toEqual([
-      expect.stringMatching(/^The dead-letter alarms of Audit notify.*new OutboxMonitoring/),
+      expect.stringMatching(/^Alarms of Audit notify.*new OutboxMonitoring/),
     ])
   })
 })
@@ -154,6 +165,7 @@ describe("a standalone consumer's alarms", () => {
 
   function warningsAfter(change: (stack: Stack, alarm: Alarm) => unknown): string[] {
     const { stack, consumer } = setUpDefinedConsumer(audit)
+    consumer.ownAlarms?.consumerStalled.addAlarmAction(action)
     change(stack, consumer.ownAlarms?.consumerDeadLetters as Alarm)
     return warningsOf(stack)
   }
@@ -170,9 +182,7 @@ describe("a standalone consumer's alarms", () => {
       },
     ],
   ])('are silent with %s', (_, change) => {
-    expect(warningsAfter(change)).toEqual([
-      expect.stringMatching(`^The dead-letter alarms of Audit notify nobody.*${ID}`),
-    ])
+    expect(warningsAfter(change)).toEqual([expect.stringMatching(`^Alarms of Audit notify nobody.*${ID}`)])
   })
 
   it.each<readonly [string, (stack: Stack, alarm: Alarm) => unknown]>([

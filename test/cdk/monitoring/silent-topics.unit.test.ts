@@ -2,11 +2,12 @@ import { Annotations, App, Stack } from 'aws-cdk-lib'
 import { SlackChannelConfiguration } from 'aws-cdk-lib/aws-chatbot'
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
 import { AnyPrincipal, type IPrincipal, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
+import { Alias } from 'aws-cdk-lib/aws-kms'
 import { CfnSubscription, CfnTopicInlinePolicy, type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
 import { EmailSubscription } from 'aws-cdk-lib/aws-sns-subscriptions'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { expect, it } from 'vitest'
-import { override } from '../../support/cdk/outbox-stack.js'
+import { override, synthErrorsOf } from '../../support/cdk/outbox-stack.js'
 
 const EMAIL = 'on-call@example.com'
 
@@ -99,4 +100,11 @@ it('notes a second topic whose policy leaves out CloudWatch', () => {
     'info /Shop/Inline topicPolicy',
     'info /Shop/Inline topicWithoutSubscriber',
   ])
+})
+
+it("refuses SNS's own key on a second topic, once for all its alarms", () => {
+  const stack = new Stack(new App(), 'Shop')
+  const second = new Topic(stack, 'Second', { masterKey: Alias.fromAliasName(stack, 'Key', 'alias/aws/sns') })
+  addOutbox(stack, subscribedTopic(stack, 'First'), second, second)
+  expect(synthErrorsOf(stack)).toEqual([expect.stringMatching(/`alias\/aws\/sns`.*`masterKey`/)])
 })
