@@ -8,6 +8,7 @@ import { ManagedPolicy, PermissionsBoundary } from 'aws-cdk-lib/aws-iam'
 import { Key } from 'aws-cdk-lib/aws-kms'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { type DeadLetterQueue, Queue } from 'aws-cdk-lib/aws-sqs'
+import { Construct } from 'constructs'
 import { defineConsumer } from 'serverless-outbox'
 import {
   OutboxConsumer,
@@ -188,6 +189,24 @@ describe('the shared keeper', () => {
     }
     const roles = Object.entries(template().findResources('AWS::IAM::Role'))
     expect(roles.flatMap(([id, found]) => (id.includes('Keeper') ? found : []))).toMatchObject([role, role])
+  })
+
+  it.each<[string, boolean, string[], boolean]>([
+    ['a wrapper', true, ['Service'], false],
+    ['a consumer', true, ['Service/Mail'], false],
+    ['a wrapper and the stack', true, ['Service', ''], true],
+    ['a wrapper and the keeper', true, ['Service', 'DeadLetterKeeper'], true],
+    ['a wrapper whose consumer has its own keeper', false, ['Service'], true],
+    ['only the handler', true, ['MailFn'], true],
+  ])('fails synth only if a boundary misses it, with one on %s', (_, compact, paths, isAccepted) => {
+    const { stack, add } = setUp()
+    add('Mail', { scope: new Construct(stack, 'Service'), compact })
+    const boundary = ManagedPolicy.fromManagedPolicyName(stack, 'Boundary', 'boundary')
+    for (const construct of stack.node.findAll())
+      if (paths.includes(construct.node.path.slice('Shop/'.length)))
+        PermissionsBoundary.of(construct).apply(boundary)
+    const error = `boundary on 'Shop/${paths[0]}' does not reach.*'Shop/DeadLetterKeeper'.*compact: false`
+    expect(synthErrorsOf(stack)).toEqual(isAccepted ? [] : [expect.stringMatching(error)])
   })
 
   it("is the stack's for a consumer outside the outbox, which may then depend on the whole outbox", () => {

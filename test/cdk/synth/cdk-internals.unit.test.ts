@@ -3,9 +3,16 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { App, Aspects, RemovalPolicy, Stack, Tokenization } from 'aws-cdk-lib'
+import { App, Aspects, RemovalPolicy, Stack, Tags, Tokenization } from 'aws-cdk-lib'
 import { Template } from 'aws-cdk-lib/assertions'
-import { AccountRootPrincipal, ManagedPolicy, Policy, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import {
+  AccountRootPrincipal,
+  ManagedPolicy,
+  PermissionsBoundary,
+  Policy,
+  PolicyStatement,
+  Role,
+} from 'aws-cdk-lib/aws-iam'
 import { LogGroup } from 'aws-cdk-lib/aws-logs'
 import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue, Queue, QueuePolicy } from 'aws-cdk-lib/aws-sqs'
@@ -14,6 +21,7 @@ import {
   beforeTemplate,
   defaultPolicyOf,
   emptyingRole,
+  hasBoundaryAspect,
   logGroupOf,
   onOverflowPolicy,
   propertyOverrides,
@@ -45,6 +53,14 @@ it("finds a function's log group, and creates none", () => {
   expect(logGroupOf(handlerFunction(stack, 'Without'))).toBeUndefined()
   const app = new App({ context: { '@aws-cdk/aws-lambda:useCdkManagedLogGroup': true } })
   expect(logGroupOf(handlerFunction(new Stack(app, 'Managed')))).toBeInstanceOf(LogGroup)
+})
+
+it('tells the aspect that applies a permissions boundary from others', () => {
+  const { stack, queue } = setUp()
+  Tags.of(queue).add('team', 'orders')
+  PermissionsBoundary.of(queue).clear()
+  PermissionsBoundary.of(stack).apply(ManagedPolicy.fromManagedPolicyName(stack, 'Boundary', 'boundary'))
+  expect([stack, queue].map(hasBoundaryAspect)).toEqual([true, false])
 })
 
 it("reads a resource's overrides", () => {
