@@ -43,7 +43,7 @@ export function reportSilentTopics(alarm: CfnResource): void {
       if (String(finalProperty(alarm, 'actionsEnabled')) === 'false') return []
       const topics = finalReferences(alarm, 'alarmActions').filter((target) => isResource(target, CfnTopic))
       for (const topic of topics) addNotes(topic, checkTopic(topic))
-      return topics
+      return [...new Set(topics)]
         .filter((topic) => namesManagedKey(finalProperty(topic, 'kmsMasterKeyId'), 'sns'))
         .flatMap((topic) => reportManagedKey(alarm, topic))
     },
