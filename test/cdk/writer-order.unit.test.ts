@@ -215,7 +215,7 @@ function addOwnRoute(stack: Stack, { eventBus }: TransactionalOutbox): { queue: 
     maxReceiveCount: 1_000,
   }
   const queue = new Queue(stack, 'OwnQueue', { deadLetterQueue })
-  const targets = [new SqsQueue(queue)]
+  const targets = [new SqsQueue(queue, { deadLetterQueue: new Queue(stack, 'OwnUndelivered') })]
   return {
     queue,
     rule: new Rule(stack, 'OwnRule', { eventBus, eventPattern: { source: ['orders'] }, targets }),
