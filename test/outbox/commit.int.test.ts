@@ -82,7 +82,7 @@ describe.each(Object.entries(LAYOUTS))('in a table with %s', (_, layout) => {
       ...keyOfRow(delayed.eventId),
       obSource: 'shop',
       obType: 'AnythingGoes',
-      obDetail: `{"metadata":{"eventId":"${delayed.eventId}",${metadata},"eventIndex":0,"eventCount":1,"occurredAt":"${delayed.occurredAt}","correlationId":"chain"},"data":null}`,
+      obDetail: `{"metadata":{"eventId":"${delayed.eventId}",${metadata},"eventIndex":0,"eventCount":1,"occurredAt":"${delayed.occurredAt}","availableAt":"2030-01-01T00:00:00.000Z","correlationId":"chain"},"data":null}`,
       obTime: delayed.occurredAt,
       obStatus: 'PENDING',
       obShard: 'S#eu-west-1#10',

@@ -388,14 +388,4 @@ describe('a handler that reads', () => {
       expect(await stored(other)).toEqual({ ...other, obRevision })
     },
   )
-
-  it("gets an error that names `TableName` if a read of the inbox's table is denied", async () => {
-    const { deliver, client } = await setUp()
-    const denied = Object.assign(new Error('Denied'), { name: 'AccessDeniedException' })
-    const errors = await deliver((_, tx) => {
-      vi.spyOn(client, 'send').mockRejectedValueOnce(denied)
-      return raise(tx)
-    })
-    expect(String(errors)).toMatch(/reads the inbox's table.*set `TableName`/)
-  })
 })

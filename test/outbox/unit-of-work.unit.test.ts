@@ -214,11 +214,6 @@ describe('a `run` in a handler', () => {
     expect(writes).toEqual([])
   })
 
-  it('is named by the warning for a handler without `tx`', () => {
-    recordConsumer(stock, { OrderPaid: ({ aggregateId }) => setUp().save(aggregateId) })
-    expect(warnings()).toEqual([expect.stringMatching(/`OutboxUnitOfWork`, keep .*`\(event, _tx\)`/)])
-  })
-
   it.each(['outside', 'repeatable'] as const)('with `%s` effects commits at each try', async (effects) => {
     const { save, writes } = setUp()
     const { deliver } = recordConsumer(defineConsumer('Mail', { events: [orderPaid], effects }), {

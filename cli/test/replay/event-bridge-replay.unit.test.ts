@@ -48,7 +48,13 @@ function setUpEventBridge(...archives: readonly string[]) {
   stub.on(ListArchivesCommand, { NextToken: 'more' }).resolves({
     Archives: archives.slice(1).map((ArchiveName) => ({ ArchiveName })),
   })
-  stub.on(DescribeArchiveCommand).resolves({ ArchiveArn: ARCHIVE, EventCount: 7, SizeBytes: 700 })
+  stub.on(DescribeArchiveCommand).resolves({
+    ArchiveArn: ARCHIVE,
+    EventCount: 7,
+    SizeBytes: 700,
+    CreationTime: new Date(5_000),
+    RetentionDays: 2,
+  })
   return { client, stub }
 }
 
@@ -161,6 +167,8 @@ describe('eventBridgeArchive', () => {
       arn: ARCHIVE,
       eventCount: 7,
       bytes: 700,
+      createdAt: 5_000,
+      retention: 2 * 86_400_000,
     })
     expect(await eventBridgeArchive(setUpEventBridge('all', 'some').client, BUS, 'some')).toMatchObject({
       name: 'some',
