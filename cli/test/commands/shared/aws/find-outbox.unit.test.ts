@@ -146,13 +146,20 @@ describe('findOutbox', () => {
     ['--redrive-queue', { redriveQueue: 'staging' }],
     ['--relay-failure-queue', { relayFailureQueue: 'staging' }],
   ])('refuses %s for a part that the outbox in OUTBOX_STACK does not have', async (flag, part) => {
-    const found = find({ Shop: functionsOf('Shop-Outbox-1') }, { stack: 'Shop', isStackImplied: true, ...part })
-    await expect(found).rejects.toThrow(`${flag} may name a part of another outbox than the one in OUTBOX_STACK (Shop)`)
+    const found = find(
+      { Shop: functionsOf('Shop-Outbox-1') },
+      { stack: 'Shop', isStackImplied: true, ...part },
+    )
+    await expect(found).rejects.toThrow(
+      `${flag} may name a part of another outbox than the one in OUTBOX_STACK (Shop)`,
+    )
   })
 
   it("accepts OUTBOX_STACK with that outbox's table, and with any bus", async () => {
     const options = { stack: 'Shop', isStackImplied: true, table: 'table', bus: 'other' } as const
-    expect(await find({ Shop: functionsOf('Shop-Outbox-1') }, options)).toMatchObject({ eventBusArn: 'other' })
+    expect(await find({ Shop: functionsOf('Shop-Outbox-1') }, options)).toMatchObject({
+      eventBusArn: 'other',
+    })
   })
 
   it("takes the outbox's name from --outbox when there is no stack", async () => {
