@@ -139,12 +139,17 @@ describe('planBack', () => {
     [
       'while an event from before the restart is dead',
       situation(9, '5:failed 9:handled 1:handled', 2),
-      /Redrive or drop/,
+      /Redrive it with --force, or drop it/,
     ],
     [
       'while an event from before the restart may still come, even with --force',
       situation(2, '2:handled 3:row', 1, true),
-      /Version 3 is row.*wait until it has run/,
+      /Version 3 is row.*Let the consumer go on/,
+    ],
+    [
+      'before the consumer has met the new events, and does not advise skipping them',
+      situation(2, '2:handled 1:row 2:row 3:row', 1, true),
+      /^(?!.*--force).*Let the consumer go on/,
     ],
   ])('refuses to move %s', (_, given, message) => {
     expect(() => planBack(given)).toThrow(message)
@@ -211,7 +216,11 @@ describe('planBack for a stopped aggregate', () => {
       stopped(2, '2:handled | 3:row 4:row | 1:failed', 1, true),
       /wait until it has run.*skip it with --to 5 --force/,
     ],
-    ['while an earlier event is dead', stopped(2, '1:failed 2:handled | 1:failed', 1), /Redrive or drop/],
+    [
+      'while an earlier event is dead',
+      stopped(2, '1:failed 2:handled | 1:failed', 1),
+      /Redrive it with --force/,
+    ],
   ])('refuses to move %s', (_, given, message) => {
     expect(() => planBack(given)).toThrow(message)
   })
