@@ -335,6 +335,18 @@ describe('an outside effect whose provider may have forgotten its key', () => {
     expect(sent).toEqual(['b1'])
   })
 
+  it('is skipped if the consumer has found its try too late, although its message is new', async () => {
+    const letter = firstTried('a1', 0.01 * DAY)
+    const reason = { DataType: 'String', StringValue: 'RetryTooLate' }
+    const replayed = { ...letter, MessageAttributes: { ...letter.MessageAttributes, reason } }
+    const { redrive, sent } = setUpDeadLetters([replayed], [], { effects: 'outside' })
+    expect(await redrive()).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('its retry came too late'),
+    })
+    expect(sent).toEqual([])
+  })
+
   it('gets a question of its own, which says why', async () => {
     const { redrive, sent, notes } = setUp()
     const answers = ['n', 'y']
