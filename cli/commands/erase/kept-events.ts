@@ -1,7 +1,8 @@
 // Decides which events a run leaves in the table and the archive. The command stores nothing, so those two places are all
 // that leads the next run to an event's other copies. An event stays if erasing it would hide such a copy:
 //
-// 1. A consumer has yet to finish it (`queue-place.ts`). Its dead letter stays too, if it gets one meanwhile.
+// 1. A consumer has yet to finish it, or is paused and may have it in its queue (`queue-place.ts`). Its dead letter stays
+//    too, if it gets one meanwhile.
 // 2. It has an unlisted source, and a place that may hold such events was not reached. That is a consumer that could not be
 //    read (`consumer-places.ts`), a leftover (`former-places.ts`), or a consumer whose letters this run failed to erase.
 //

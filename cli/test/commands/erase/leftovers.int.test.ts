@@ -182,12 +182,12 @@ describe('an event that a consumer has not handled', () => {
     expect([(await erase('Account/ignored')).code, await hasRow(event)]).toEqual([0, false])
   })
 
-  it('is erased with --undelivered if the consumer may have ignored it without a trace', async () => {
+  it('stays beside a paused consumer that may have ignored it, even with --undelivered', async () => {
     const event = eventOf('Card', 'ignored')
     await publish(event)
     expect([(await erase('Card/ignored')).code, await hasRow(event)]).toEqual([1, true])
     const { code, notChecked } = await erase('Card/ignored', '--undelivered')
-    expect([code, await hasRow(event)]).toEqual([0, false])
+    expect([code, await hasRow(event)]).toEqual([1, true])
     expect(notChecked).toContainEqual(expect.objectContaining({ place: 'queue of Points' }))
   })
 
@@ -238,10 +238,15 @@ describe('an event that a consumer has not handled', () => {
     })
     expect(await hasRow(event)).toBe(true)
     expect(await erase('Thing/queued', '--undelivered')).toMatchObject({
-      code: 0,
+      code: 1,
+      complete: false,
       notChecked: expect.arrayContaining([
         { place: 'queue of Mail', why: expect.stringContaining('no inbox') },
       ]),
+    })
+    expect(await erase('Thing/queued')).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('is paused'),
     })
   })
 

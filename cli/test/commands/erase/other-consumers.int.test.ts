@@ -121,11 +121,14 @@ describe.each(['classic', 'custom'])('on a %s bus', async (kind) => {
 
   it('names a consumer whose queue still has an event without a row', async () => {
     expect(await run('pause --consumer Labels --consumer-stack Shop --yes')).toMatchObject({ code: 0 })
-    await publish(createEvent('queued'), 'labels')
-    await run('erase Thing/queued --yes --undelivered')
+    const MessageBody = JSON.stringify(eventBridgeEvent(createEvent('queued'), { source: 'labels' }))
+    const QueueUrl = cloud.physicalId('Shop/Inner/Labels/Queue')
+    await queues.send(new SendMessageCommand({ QueueUrl, MessageBody }))
+    await cloud.clock.advance('61s')
     const { out } = await run('erase Thing/queued --yes')
     expect(out).toMatch(/^Labels .* labels +1 waiting, 0 dead/m)
     expect(out.trim().split('\n').at(-1)).toContain('Labels')
+    await run('resume --consumer Labels --consumer-stack Shop --yes')
   })
 
   it("prints the command that shows a dead letter which may be another service's", async () => {

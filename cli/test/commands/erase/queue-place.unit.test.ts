@@ -42,11 +42,13 @@ async function check({
   readsPosition = true,
   hasRestarted = false,
   handlerAge = 0,
+  mappingState = 'Enabled',
   options = {},
 }) {
   const { source, outbox, clock, sqs, table } = setUpDeadLetters([], [], {
     inbox: hasInbox ? inbox : undefined,
     hasHold,
+    mappingState,
   })
   sqs.on(GetQueueAttributesCommand).callsFake(() => ({
     Attributes: {
@@ -155,7 +157,7 @@ it.each([
   ['stops for', 'had a handler', {}, 1],
   ['erases', 'is older than its handler', { handlerAge: HOUR / 2 }, 0],
   ['erases', 'is beside an empty queue', { count: 0 }, 0],
-  ['erases', 'had a handler, with --undelivered', GO_AHEAD, 0],
+  ['reports', 'had a handler, with --undelivered', GO_AHEAD, 1],
 ])('%s an event below the position that %s', async (_, __, facts, gaps) => {
   expect((await check({ reached: 3, handlerAge: DAY, ...facts })).gaps).toHaveLength(gaps)
 })
@@ -182,8 +184,15 @@ it.each([
 it.each([
   ['stops if SQS then counts a message', { countedAfter: 20_000 }, { gaps: { length: 1 }, waited: 20_000 }],
   ['goes on if the queue stays empty', { count: 0 }, { gaps: [], notChecked: [], waited: 30_000 }],
+  ['does so with --undelivered too', { ...GO_AHEAD, count: 0 }, { gaps: [], waited: 30_000 }],
 ])('waits for SQS to count a new event of a consumer without an inbox, and %s', async (_, facts, found) => {
   expect(await check({ hasInbox: false, age: COUNT_LAG - 30_000, ...facts })).toMatchObject(found)
+})
+
+it('with --undelivered, waits for SQS to count a new event that the consumer may have ignored', async () => {
+  const facts = { ...GO_AHEAD, hasHold: false, age: 1_000 }
+  expect((await check({ ...facts, count: 0 })).gaps).toEqual([])
+  expect((await check({ ...facts, countedAfter: 20_000 })).gaps).toHaveLength(1)
 })
 
 it('believes a count of 0 at once if every event is accounted for', async () => {
@@ -220,11 +229,21 @@ it.each([
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
   ['a filter may have excluded', { filter: { cents: [{ numeric: ['>', 5.0000001] }] } }],
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
-])('needs --undelivered, and no more, for an event that %s', async (_, facts) => {
+])('with --undelivered, erases an event that %s, and still fails', async (_, facts) => {
   expect(await check(facts)).toMatchObject({ undelivered: { length: 1 }, gaps: { length: 1 } })
   const { gaps, kept, notChecked } = await check({ ...facts, ...GO_AHEAD })
-  expect([...gaps, ...kept]).toEqual([])
+  expect([gaps, kept]).toEqual([[expect.stringContaining('another run cannot see that')], []])
   expect(notChecked).toMatchObject([{ place: 'queue of Mail' }])
+})
+
+it.each([
+  ['has order', {}],
+  ['has no order', { hasHold: false }],
+  ['has no inbox', { hasInbox: false }],
+])('keeps the event of a paused consumer that %s, even with --undelivered', async (_, facts) => {
+  const paused = { ...facts, ...GO_AHEAD, mappingState: 'Disabled' }
+  expect(await check(paused)).toMatchObject({ gaps: [expect.stringContaining('is paused')], kept: ['e1'] })
+  expect(await check({ ...paused, count: 0 })).toMatchObject({ gaps: [], kept: [] })
 })
 
 it('says that a passed event may still arrive, also while the count is 0', async () => {
