@@ -27,6 +27,7 @@ const { cloud, folder, documents, tableName } = await setUpCliCloud({ monitoring
 beforeEach(() => signIn(cloud))
 
 const ttlAttribute = 'obExpiresAt'
+const VERIFY_ONE = ['verify', '--consumer', 'Notify', '--consumer-stack', 'Shop']
 let deployments = 0
 
 async function deployTeam(addResources: (stack: Stack) => void): Promise<void> {
@@ -65,7 +66,7 @@ it.each([
 ])('`doctor` and `verify` accept a consumer with %s', async (_, name, hasOwnInbox) => {
   await deployConsumer(name, hasOwnInbox)
   expect(await listProblems()).toEqual([])
-  expect((await runInShop(cloud, ['verify'])).code).toBe(0)
+  for (const args of [['verify'], VERIFY_ONE]) expect((await runInShop(cloud, args)).code).toBe(0)
 })
 
 it('`doctor` and `verify` name both consumers that have one name in one inbox table', async () => {
@@ -75,6 +76,7 @@ it('`doctor` and `verify` name both consumers that have one name in one inbox ta
   expect(await listProblems()).toContainEqual(sentence)
   const { code, out, error } = await runInShop(cloud, ['verify', '--json'])
   expect({ code, error, ...JSON.parse(out) }).toMatchObject({ code: 1, error: sentence, complete: false })
+  expect(await runInShop(cloud, VERIFY_ONE)).toMatchObject({ code: 1, error: sentence })
 })
 
 it('`doctor` names both outboxes that use one table', async () => {
