@@ -10,7 +10,7 @@ import { App, Stack } from 'aws-cdk-lib'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
 import { Outbox } from 'serverless-outbox'
-import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, expect, it } from 'vitest'
 import { startEnforcedCloud } from '../../../../local/test/support/enforced-cloud.js'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
@@ -26,8 +26,12 @@ const folder = await mkdtemp(join(tmpdir(), 'outbox-moved-'))
 const code = join(folder, 'code')
 bundleFunction(join(import.meta.dirname, 'recording-consumer.ts'), code)
 
-function synth(busName: 'old' | 'company'): string {
-  const app = new App({ outdir: join(folder, busName), context: { 'aws:cdk:enable-path-metadata': true } })
+/** @param sourcesOnOld the outbox's stack gets a consumer of each of these sources on the old bus */
+function synth(busName: 'old' | 'company', sourcesOnOld: readonly string[] = []): string {
+  const app = new App({
+    outdir: join(folder, [busName, ...sourcesOnOld].join('-')),
+    context: { 'aws:cdk:enable-path-metadata': true },
+  })
   const [buses, shop, team] = [new Stack(app, 'Buses'), new Stack(app, 'Shop'), new Stack(app, 'Team')]
   for (const eventBusName of ['old', 'company']) new EventBus(buses, eventBusName, { eventBusName })
   shop.addDependency(buses)
@@ -40,6 +44,13 @@ function synth(busName: 'old' | 'company'): string {
     .addEnvironment('EFFECTS', outbox.table.tableName)
   outbox.table.grant(handler, 'dynamodb:UpdateItem')
   outbox.addConsumer(definitionOf(declared), { handler })
+  for (const source of sourcesOnOld)
+    new OutboxConsumer(shop, `Of${source}`, definitionOf({ ...declared, name: `Of${source}` }), {
+      eventBus: EventBus.fromEventBusName(shop, `BusOf${source}`, 'old'),
+      sources: [source],
+      handler: addFunction(shop, `HandlerOf${source}`, code),
+      monitoring: false,
+    })
   outbox.grantOnCall(addFunction(shop, 'OnCall').role as IRole)
   return app.synth().directory
 }
@@ -116,4 +127,16 @@ it('both pass once the outbox has moved, and the event is resent', async () => {
   expect(await verify()).toEqual({ code: 0, Shipping: { handled: 2 } })
   const { code, out } = await run('doctor')
   expect(code, out).toBe(0)
+})
+
+it("both fail for a consumer in the outbox's stack that is on the old bus, unless it takes another source", async () => {
+  await deployOnly('Shop', synth('company', ['shop', 'billing']))
+  await publish('last')
+  const doctor = await run('doctor', null)
+  expect(doctor.out.match(/^problem.*\n.*/gm)).toEqual([
+    expect.stringMatching(/Ofshop is disconnected: it listens to the bus old.*\n.*give it the outbox's bus/),
+  ])
+  const { code, out } = await run('verify --json', null)
+  const { Ofshop, Ofbilling } = countsIn(JSON.parse(out))
+  expect([doctor.code, code, Ofshop, Ofbilling]).toMatchObject([1, 1, { missing: 1 }, undefined])
 })
