@@ -28,6 +28,20 @@ it.each([
     `verify --resend --consumer Mail ${SINCE}\` with the publisher's stack`,
   ],
 ])('names the command that sends the deleted events if %s', (_, consumer, environment, command) => {
-  const mail = { name: 'Mail', inbox: {}, ...consumer }
+  const mail = { name: 'Mail', inbox: { ttlSeconds: 35 * 86_400 }, ...consumer }
   expect(describeLoss(mail as never, { environment } as never, EXPIRED, NOW)).toContain(command)
+})
+
+it('says how to send the events that the inbox has forgotten, if there can be any', () => {
+  const describe = (days: number) =>
+    describeLoss(
+      { name: 'Mail', inbox: { ttlSeconds: days * 86_400 } } as never,
+      { environment: withArchive(7) } as never,
+      EXPIRED,
+      NOW,
+    )
+  expect(describe(35)).not.toContain('--include-old')
+  expect(describe(18)).toContain(
+    `replay --to Mail ${SINCE} --until 2026-11-16T13:00:00.000Z --from both --include-old`,
+  )
 })
