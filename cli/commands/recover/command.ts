@@ -73,7 +73,6 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
 }
 
 function usageError(name: string | undefined, { from, includeOld }: RecoverOptions): string | undefined {
-  if (from === '') return '--from needs a name, which `outbox doctor` shows'
   if (from !== undefined) return undefined
   if (name === undefined) return "missing required argument 'consumer'"
   return includeOld === true ? '--include-old only works with --from' : undefined

@@ -7,6 +7,7 @@ it.each([
   ['replay --since 1h --type --to=Mail --yes', '--type needs a value, got the flag --to.'],
   ['archive cat --event --json', '--event needs a value, got the flag --json'],
   ['drop --consumer -- --all', '--consumer needs a value, got the flag --.'],
+  ['pause --partition-key --dryrun --yes', '--partition-key needs a value, got the flag --dryrun'],
   ['pause --yes --outbox -h', '--outbox needs a value, got the flag -h'],
   ['local --stack -c a=1', '--stack needs a value, got the flag -c'],
 ])("`%s` does not take a flag as another flag's value", async (line, message) => {
@@ -23,4 +24,11 @@ it.each([
   'pause --local --dry-run',
 ])('`%s` is accepted', async (line) => {
   expect(await runCli([...line.split(' '), '--help'])).toMatchObject({ code: 0, error: '' })
+})
+
+it.each(['--stack', '--outbox', '--event', '--to-queue'])('refuses an empty value for %s', async (flag) => {
+  expect(await runCli(['replay', flag, '', '--help'])).toMatchObject({
+    code: 2,
+    error: expect.stringContaining(`${flag} needs a value, got an empty one`),
+  })
 })

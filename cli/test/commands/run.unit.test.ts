@@ -40,7 +40,7 @@ describe('the command line', () => {
     [['redrive', '--all', '--consumer-stack', 'Post'], 2, '--consumer-stack only works with --consumer'],
     [['redrive', '--all', '--include-old'], 2, '--include-old only works with --consumer'],
     [['drop', '--consumer', 'Mail'], 2, 'no events are selected'],
-    [['drop', 'id', '--consumer', ''], 2, "--consumer needs a consumer's name"],
+    [['drop', 'id', '--consumer', ''], 2, '--consumer needs a value'],
     [['drop', 'id', '--history'], 2, '--history cannot be combined with event IDs'],
     [['replay'], 2, 'no events are selected'],
     [['replay', '--aggregate', 'Order'], 2, 'Expected <Type>/<id>, such as Order/42.'],
