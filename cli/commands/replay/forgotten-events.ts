@@ -40,7 +40,7 @@ export async function describeForgottenEvents(
   const seconds = await ignoreDenials(() => readShortestMemory(deployment, replay, since, now))
   const knownSince = now - seconds * 1_000
   return since < knownSince && (await hasEventBefore(replay, knownSince))
-    ? `some events are older than ${ageText(seconds)}. An inbox may have forgotten those, so they could take effect again`
+    ? `some events are older than ${ageText(seconds)}. An inbox may have forgotten those, so they could take effect again. A real run needs --include-old`
     : undefined
 }
 

@@ -44,8 +44,8 @@ function statusLines(status: Status): string[] {
     ...consumerRows(status),
     ...(status.notSearched ?? []).map(({ place, why }) => ['not searched', `${place}: ${why}`] as const),
     ...(status.leftBehind === undefined ? [] : [['left behind', status.leftBehind] as const]),
-    ['table', `${table.name} ${table.status}: ${table.items} items, ${table.bytes} bytes`],
-    ['index', `${table.indexItems} items, ${table.indexBytes} bytes`],
+    ['table', `${table.name} ${table.status}: ${plural(table.items, 'item')}, ${table.bytes} bytes`],
+    ['index', `${plural(table.indexItems, 'item')}, ${table.indexBytes} bytes`],
   ]
   return fieldLines(rows)
 }

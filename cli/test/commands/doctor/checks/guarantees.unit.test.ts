@@ -140,7 +140,7 @@ async function run(check: string, given: Given) {
 describe('guarantee', () => {
   it('has one line for a consumer with the whole guarantee', async () => {
     expect((await run('guarantee', {})).text).toBe(
-      'ok Mail: writes through `tx` happen once; retried for 1 day; dead letters are kept; alarms go to OnCall (subscribers not checked)',
+      'ok Mail: writes through `tx` happen once; retried for 1 day; failures become dead letters; alarms go to OnCall (subscribers not checked)',
     )
   })
 
