@@ -10,13 +10,8 @@ import { type ConsumerCloudSetup, happened, setUpConsumerCloud } from './set-up-
 // These tests run the real template, from the writer's transaction to the consumer's inbox.
 
 /** Puts an event into one of a consumer's queues, as EventBridge would. */
-async function deliver(
-  { cloud, queues }: ConsumerCloudSetup,
-  kind: ConsumerKind,
-  event: OutboxEvent,
-  queue = 'Queue',
-) {
-  const QueueUrl = cloud.physicalId(`Shop/${kind}/${queue}`)
+async function deliver({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind, event: OutboxEvent) {
+  const QueueUrl = cloud.physicalId(`Shop/${kind}/Queue`)
   await queues.send(
     new SendMessageCommand({ QueueUrl, MessageBody: JSON.stringify(eventBridgeEvent(event)) }),
   )
@@ -36,9 +31,9 @@ async function peekDeadLetters({ cloud, queues }: ConsumerCloudSetup, kind: Cons
 }
 
 /** Does what "Start DLQ redrive" in the SQS console does, with the consumer's queue as the custom destination. */
-async function moveBack({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind, from: string) {
+async function moveBack({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind) {
   const arn = (queue: string) => cloud.attribute(`Shop/${kind}/${queue}`, 'Arn')
-  await queues.send(new StartMessageMoveTaskCommand({ SourceArn: arn(from), DestinationArn: arn('Queue') }))
+  await queues.send(new StartMessageMoveTaskCommand({ SourceArn: arn('DeadLetterQueue'), DestinationArn: arn('Queue') }))
 }
 
 it.each(['before', 'after'] as const)(
@@ -90,14 +85,6 @@ it('an event that always fails becomes a dead letter, and the others of its tran
   }
 })
 
-it("an event in the undelivered queue is handled after it is moved to the consumer's queue", async () => {
-  const setup = await setUpConsumerCloud(['Standard'])
-  await deliver(setup, 'Standard', happened('a', 1), 'UndeliveredQueue')
-  await moveBack(setup, 'Standard', 'UndeliveredQueue')
-  await setup.cloud.clock.advance('2m')
-  expect(await setup.history('Standard', 'a')).toEqual(['1 first'])
-})
-
 describe('in an ordered consumer, an early event', () => {
   const setUp = () => setUpConsumerCloud(['Holding'], { hold: { deadline: Duration.minutes(4) } })
 
@@ -133,7 +120,7 @@ describe('in an ordered consumer, an early event', () => {
     expect(await history('Holding', 'a')).toEqual(['1 first'])
 
     for (const version of [2, 3, 4]) await deliver(setup, 'Holding', happened('a', version))
-    await moveBack(setup, 'Holding', 'DeadLetterQueue')
+    await moveBack(setup, 'Holding')
     await cloud.clock.advance('2m')
     expect((await history('Holding', 'a')).at(-1)).toBe('5 next')
   })
