@@ -33,7 +33,9 @@ async function peekDeadLetters({ cloud, queues }: ConsumerCloudSetup, kind: Cons
 /** Does what "Start DLQ redrive" in the SQS console does, with the consumer's queue as the custom destination. */
 async function moveBack({ cloud, queues }: ConsumerCloudSetup, kind: ConsumerKind) {
   const arn = (queue: string) => cloud.attribute(`Shop/${kind}/${queue}`, 'Arn')
-  await queues.send(new StartMessageMoveTaskCommand({ SourceArn: arn('DeadLetterQueue'), DestinationArn: arn('Queue') }))
+  await queues.send(
+    new StartMessageMoveTaskCommand({ SourceArn: arn('DeadLetterQueue'), DestinationArn: arn('Queue') }),
+  )
 }
 
 it.each(['before', 'after'] as const)(
