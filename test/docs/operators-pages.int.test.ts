@@ -23,11 +23,12 @@ const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
 const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |recover |doctor --stack )/
 
 /**
- * A stack without an outbox, a missing event, a handler's dead letter, and a consumer on another bus. These run in
- * foreign-consumers.int.test.ts, verify.busy.int.test.ts, test/operations/no-alarm.int.test.ts and forwarded-bus.int.test.ts.
+ * A stack without an outbox, a missing event, a handler's dead letter, a consumer on another bus, and a stopped aggregate.
+ * These run in foreign-consumers.int.test.ts, verify.busy.int.test.ts, test/operations/no-alarm.int.test.ts,
+ * forwarded-bus.int.test.ts and skipping-gaps.int.test.ts.
  */
 const NEEDS_OTHER_STATE =
-  / --stack Depot| drop \S+ --consumer \S+ --aggregate | > letter\.json$| Invoices --consumer-stack Billing /
+  / --stack Depot| drop \S+ --consumer \S+ --aggregate | > letter\.json$| Invoices --consumer-stack Billing | OrderList (--to 1 --back|--aggregate) /
 
 /** These pages need a different state. Their commands run in the tutorial's test, test/operations, test/recipes and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = [
