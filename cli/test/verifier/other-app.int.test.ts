@@ -30,6 +30,7 @@ const shop = (release: typeof today, verify: true | today.VerifyProps) =>
       source: 'shop',
       archive: true,
       sweeper,
+      ttlAttribute: 'expiresAt', // the last release's default
       verify,
       monitoring: {},
     })
