@@ -64,9 +64,9 @@ it.each([
     const now = Date.now() / 1000
     for (const row of await rows()) {
       expect(row).not.toHaveProperty('obShard')
-      // The TTL is in epoch seconds, a week from now.
-      expect(row['deleteAfter']).toBeGreaterThan(now + 6 * 86_400)
-      expect(row['deleteAfter']).toBeLessThan(now + 8 * 86_400)
+      // The TTL is in epoch seconds, 30 days from now.
+      expect(row['deleteAfter']).toBeGreaterThan(now + 29 * 86_400)
+      expect(row['deleteAfter']).toBeLessThan(now + 31 * 86_400)
     }
   },
 )

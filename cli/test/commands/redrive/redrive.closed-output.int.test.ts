@@ -7,6 +7,8 @@ import { readRows, untilSettled } from '../../../../test/support/cloud/rows.js'
 import { registerRunningCloud } from '../../../commands/running-cloud.js'
 
 const EVENTS = 10
+/** A command only notices a closed output when it writes, and it writes its progress only to a terminal. */
+const IMPORTS = ['--import', 'tsx', '--import', 'data:text/javascript,process.stderr.isTTY=true']
 
 const setup = await setUpCliCloud()
 const { cloud, folder, queues, deadLetterQueueUrl, writeBroken } = setup
@@ -33,7 +35,7 @@ it('a redrive stops cleanly, as on Ctrl-C, when its output pipe is closed', asyn
   cloud.faults.inject({ service: 'events', kind: 'unavailable' })
   const child = spawn(
     process.execPath,
-    ['--import', 'tsx', 'bin/outbox.ts', 'redrive', '--all', '--rate', '1', '--yes', '--local', folder],
+    [...IMPORTS, 'bin/outbox.ts', 'redrive', '--all', '--rate', '1', '--yes', '--local', folder],
     { env: { ...process.env, NODE_NO_WARNINGS: '1' }, stdio: ['ignore', 'pipe', 'pipe'] },
   )
   const ended = once(child, 'close')
