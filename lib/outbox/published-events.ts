@@ -1,6 +1,6 @@
 // Remembers which events an outbox has got, so that a consumer can tell whether its handler has only returned one.
 
-import { ambientCause, type Cause } from '../event/context.js'
+import { type Cause, runningCauses } from '../event/context.js'
 import type { OutboxEvent } from '../event/event-types.js'
 import { countCreatedEvents, findingsOf } from '../event/validated-event.js'
 import { sharedState } from '../util/shared-state.js'
@@ -12,10 +12,6 @@ function publishedEvents(): WeakSet<OutboxEvent> {
 /** For each handled event, how many events had been created when a `transact` of its handler was last a repeat. */
 function createdAtRepeat(): WeakMap<Cause, number> {
   return sharedState('created at repeat', () => new WeakMap())
-}
-
-function runningCauses(): Cause[] {
-  return [ambientCause.getStore() ?? []].flat()
 }
 
 /** Call this before the commit. If that fails, the caller gets the error, and decides what it means. */
