@@ -8,6 +8,11 @@ export function isBetween(value: unknown, minimum: number, maximum: number): boo
   return Number.isSafeInteger(value) && Number(value) >= minimum && Number(value) <= maximum
 }
 
+/** True for the text of an integer that JavaScript may round. The smallest one that it rounds has 16 digits. */
+export function isLargeInteger(value: unknown): boolean {
+  return typeof value === 'string' && /^-?\d{16,}$/.test(value)
+}
+
 const UUID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/
 
 /** True for a lower-case UUID of any version. */

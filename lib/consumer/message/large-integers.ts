@@ -3,12 +3,10 @@
 // If Lambda or a middleware has parsed the message, the digits are lost, and the handler must not get that number.
 
 import { inspect } from 'node:util'
-import { isObject } from '../../util/guards.js'
+import { isLargeInteger, isObject } from '../../util/guards.js'
 
-/** The smallest integer that JavaScript rounds has 16 digits. */
 const MAY_HAVE_LARGE_INTEGER: RegExp = /[:[,]\s*-?\d{16}/
 const STRING_OR_NUMBER: RegExp = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
-const LARGE_INTEGER: RegExp = /^-?\d{16,}$/
 /** From here on, JavaScript prints a number with an exponent, so nobody takes it for an ID. */
 const EXPONENT_FROM = 1e21
 
@@ -23,7 +21,7 @@ export function parseWithExactIntegers(text: string, isForeign: boolean): unknow
   const isExact = (digits: string): boolean =>
     String(Number(digits)) === digits && (!isForeign || BigInt(Number(digits)) === BigInt(digits))
   const exact = text.replace(STRING_OR_NUMBER, (token) =>
-    LARGE_INTEGER.test(token) && !isExact(token) ? `"${token}"` : token,
+    isLargeInteger(token) && !isExact(token) ? `"${token}"` : token,
   )
   return exact.length === text.length ? undefined : JSON.parse(exact)
 }

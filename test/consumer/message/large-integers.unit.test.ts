@@ -43,12 +43,27 @@ describe('an integer beyond 2^53', () => {
     expect(got).toEqual([{ aggregateId: 'a', n }])
   })
 
-  it('makes a dead letter if the schema wants a number, and the error lacks its digits', async () => {
+  it('makes a dead letter if the schema wants a number, and the error has the fix, but not the digits', async () => {
     const { send, got, deadLetters, errors } = setUp(z.number())
     await send(plainEvent(ID))
     expect([got, deadLetters]).toMatchObject([[], [{ reason: 'INVALID_EVENT' }]])
     expect(String(errors[0])).toContain('data.n')
+    expect(String(errors[0])).toContain('`z.coerce.string()`')
     expect(String(errors[0])).not.toContain(ID.slice(0, 10))
+  })
+
+  it('is not blamed if another field does not fit', async () => {
+    const { send, errors } = setUp(z.number())
+    await send(plainEvent('"seven"', ID))
+    expect(String(errors[0])).toContain('data.n')
+    expect(String(errors[0])).not.toContain('2^53')
+  })
+
+  it('is not blamed if the schema wants a shorter string', async () => {
+    const { send, errors } = setUp(z.string().max(5))
+    await send(plainEvent(`"${ID}"`))
+    expect(String(errors[0])).toContain('data.n')
+    expect(String(errors[0])).not.toContain('2^53')
   })
 
   it.each([
