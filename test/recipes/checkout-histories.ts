@@ -8,7 +8,7 @@ import type { Fact } from '../../examples/recipes/checkout/rules.js'
 export type Version = Pick<typeof Checkout, 'startCheckout' | 'recordPayment' | 'step'> & { name: string }
 
 export interface Order {
-  readonly item: { readonly seen: readonly string[]; readonly payBy?: number }
+  readonly item: { readonly seen: readonly string[]; readonly payBy: number }
   /** The types of the published events. */
   readonly published: readonly string[]
   readonly history: readonly string[]
