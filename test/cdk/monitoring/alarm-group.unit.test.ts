@@ -131,5 +131,4 @@ describe('the default set of alarms', () => {
 it.each([['essential'], [false], [['all']]])('refuses `alarms: %j`', (alarms) => {
   const error = "Expected `alarms` to be 'all', or be left out for the recommended alarms, got "
   expect(() => setUp({ alarms } as never)).toThrow(error)
-  expect(() => setUpDefinedConsumer(shipping, { monitoring: { alarms } })).toThrow(error)
 })

@@ -54,7 +54,8 @@ describe('the alarms of a standalone consumer', () => {
 
   it.each<readonly [(stack: Stack) => UntypedProps, string]>([
     [() => ({ monitoring: true }), 'Expected `monitoring` to be `false` or an object'],
-    [() => ({ monitoring: { dashboard: true } }), '`monitoring` has only topic, notifyWhenOk'],
+    [() => ({ monitoring: { dashboard: true } }), '`monitoring` has only topic, notifyWhenOk.'],
+    [() => ({ monitoring: { alarms: 'recommended' } }), 'Expected no `monitoring.alarms`: only an outbox'],
     [() => ({ monitoring: { topic: 'arn' } }), 'Expected `monitoring.topic` to be a construct'],
     [() => ({ monitoring: { notifyWhenOk: true } }), 'Expected a `topic` with `notifyWhenOk`'],
     [(stack) => ({ monitoring: { topic: new Topic(stack, 'Topic', { fifo: true }) } }), 'a standard topic'],

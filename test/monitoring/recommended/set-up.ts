@@ -54,7 +54,6 @@ function synthesise(
   const app = new App({ outdir: join(folder, 'assembly'), context: { 'aws:cdk:enable-path-metadata': true } })
   const env = { region: 'us-east-1' }
   const shop = new Stack(app, 'Shop', { env })
-  const monitoring = (stack: Stack) => ({ alarms, topic: new Topic(stack, 'Pager') })
   const handler = (stack: Stack) =>
     new LambdaFunction(stack, 'Handler', {
       runtime: Runtime.NODEJS_24_X,
@@ -64,7 +63,7 @@ function synthesise(
     })
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
     source: 'shop',
-    monitoring: monitoring(shop),
+    monitoring: { alarms, topic: new Topic(shop, 'Pager') },
     ...props?.(shop),
   })
   if (consumer === 'added') outbox.addConsumer(mail, { handler: handler(shop), ...consumerProps?.(shop) })
@@ -74,7 +73,7 @@ function synthesise(
       eventBus: outbox.eventBus,
       source: 'shop',
       handler: handler(own),
-      monitoring: monitoring(own),
+      monitoring: { topic: new Topic(own, 'Pager') },
       ...consumerProps?.(own),
     })
   }
