@@ -288,20 +288,12 @@ describe('grantWrite on a SingletonFunction', () => {
     expect(warningsOf(stack)).toEqual([])
   })
 
-  it('keeps the first outbox, and warns about a second', () => {
-    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
+  it('refuses a second outbox', () => {
+    const { stack, outbox } = setUpOutboxStack({ source: 'orders' })
     const fn = singleton(stack)
     outbox.grantWrite(fn)
-    new TransactionalOutbox(stack, 'Second', { source: 'payments' }).grantWrite(fn)
-    expect(variables(template(), 'SingletonLambda')).toMatchObject({ OUTBOX_SOURCE: 'orders' })
-    expect(warningsOf(stack)).toEqual([expect.stringMatching(/'Shop\/Second'.*writerEnvironment/)])
-  })
-
-  it('leaves the variables alone if the app has set them itself', () => {
-    const { stack, outbox, template } = setUpOutboxStack()
-    const own = { OUTBOX_TABLE_NAME: 'mine', OUTBOX_SOURCE: 'mine' }
-    outbox.grantWrite(singleton(stack, 'Seed', own))
-    expect(variables(template(), 'SingletonLambda')).toEqual(own)
+    const second = new TransactionalOutbox(stack, 'Second', { source: 'payments' })
+    expect(() => second.grantWrite(fn)).toThrow(/'Shop\/Second'.*writerEnvironment/)
   })
 
   it('also works through an alias', () => {
@@ -310,6 +302,34 @@ describe('grantWrite on a SingletonFunction', () => {
       new Alias(stack, 'Live', { aliasName: 'live', version: singleton(stack).latestVersion }),
     )
     expect(variables(template(), 'SingletonLambda')).toMatchObject({ OUTBOX_SOURCE: 'orders' })
+  })
+})
+
+describe.each([
+  [
+    'SingletonLambda',
+    (stack: Stack, environment: Record<string, string>) => singleton(stack, 'Seed', environment),
+  ],
+  [
+    'Writer',
+    (stack: Stack, environment: Record<string, string>) => handlerFunction(stack, 'Writer', { environment }),
+  ],
+])('grantWrite on a %s that sets variables of the outbox itself', (id, addFunction) => {
+  it('refuses other values, which the function keeps if only its role is granted', () => {
+    const { stack, outbox, template } = setUpOutboxStack()
+    const own = { OUTBOX_TABLE_NAME: 'mine', OUTBOX_SOURCE: 'mine' }
+    const fn = addFunction(stack, own)
+    expect(() => outbox.grantWrite(fn)).toThrow(
+      /already sets `OUTBOX_TABLE_NAME`, `OUTBOX_SOURCE`,.*grantWrite\(fn\.role\)/,
+    )
+    outbox.grantWrite(fn.role as Role)
+    expect(variables(template(), id)).toEqual(own)
+  })
+
+  it("adds the other variables if it has the outbox's own table", () => {
+    const { stack, outbox, template } = setUpOutboxStack({ source: 'orders' })
+    outbox.grantWrite(addFunction(stack, { OUTBOX_TABLE_NAME: outbox.table.tableName }))
+    expect(variables(template(), id)).toMatchObject({ OUTBOX_SOURCE: 'orders', OUTBOX_PARTITION_KEY: 'pk' })
   })
 })
 

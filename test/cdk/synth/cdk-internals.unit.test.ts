@@ -29,7 +29,7 @@ import {
   renderResource,
   replaceAttribute,
   unwrapReference,
-  variableNames,
+  variableOf,
 } from '../../../lib/cdk/synth/cdk-internals.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 
@@ -70,9 +70,10 @@ it("reads a resource's overrides", () => {
   expect(propertyOverrides(queue)).toEqual({ RedrivePolicy: { maxReceiveCount: 7 } })
 })
 
-it("reads the names of a function's variables", () => {
+it("reads a function's variables", () => {
   const fn = handlerFunction(setUp().stack, 'Api', { environment: { EARLY: '1' } })
-  expect(variableNames(fn.addEnvironment('LATE', '2'))).toEqual(['EARLY', 'LATE'])
+  fn.addEnvironment('LATE', '2')
+  expect(['EARLY', 'LATE', 'UNSET'].map((name) => variableOf(fn, name))).toEqual(['1', '2', undefined])
 })
 
 it('renders one resource with its overrides', () => {
