@@ -1,16 +1,14 @@
-import { Aspects, Names, Stack, Token, TokenComparison } from 'aws-cdk-lib'
-import { CfnEventBus, CfnEventBusPolicy, type IEventBus } from 'aws-cdk-lib/aws-events'
+import { Names, Stack, Token, TokenComparison } from 'aws-cdk-lib'
+import { CfnEventBusPolicy, type IEventBus } from 'aws-cdk-lib/aws-events'
 import { AnyPrincipal, Effect, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 import type { Construct } from 'constructs'
 import { classicBus, type Publisher } from '../bus.js'
 import { CustomEventBus, type CustomEventBusAttributes } from '../custom-bus.js'
-import { chain } from '../synth/deployment-order.js'
-import { finalProperty, referencedConstruct } from '../synth/final-values.js'
-import { isResource, resourcesIn } from '../synth/resource-type.js'
 import { isSameBus } from '../synth/same-resource.js'
 import { addWarnings, invalidConfiguration } from '../synth/validation.js'
 import type { Condition } from '../table/access.js'
+import { deployInTurn } from './guard-order.js'
 import { fromOtherRoles } from './guarded-roles.js'
 
 /** The ID of the outbox's child construct that denies forged events on its bus. */
@@ -166,36 +164,5 @@ export function denyOnBus(scope: Construct, id: string, eventBus: IEventBus, con
     statementId,
     statement: statement.toJSON(),
   })
-  deployInTurn(policy)
-}
-
-const guards = new WeakSet<CfnEventBusPolicy>()
-
-/**
- * Makes CloudFormation deploy a stack's statements for this bus one at a time, including those that the app adds later.
- * They all change the same policy. If two changes run at once, one can be lost even though both report success.
- */
-function deployInTurn(guard: CfnEventBusPolicy): void {
-  guards.add(guard)
-  Aspects.of(guard).add({ visit: () => chain(statementsOnSameBus(guard)) })
-}
-
-/**
- * Returns the stack's statements for the same bus. Guards come first, so that the bus is guarded before other
- * statements allow access to it.
- */
-function statementsOnSameBus(guard: CfnEventBusPolicy): CfnEventBusPolicy[] {
-  const stack = Stack.of(guard)
-  return resourcesIn(stack, CfnEventBusPolicy)
-    .filter((policy) => Stack.of(policy) === stack && busName(policy) === busName(guard))
-    .sort((one, other) => Number(guards.has(other)) - Number(guards.has(one)))
-}
-
-/** Returns the same value whether the policy refers to the bus directly or the bus was imported by name. */
-function busName(policy: CfnEventBusPolicy): string {
-  const bus = referencedConstruct(policy.eventBusName)
-  const name = isResource(bus, CfnEventBus)
-    ? finalProperty(bus, 'name')
-    : finalProperty(policy, 'eventBusName')
-  return JSON.stringify(name ?? 'default')
+  deployInTurn(policy, eventBus)
 }

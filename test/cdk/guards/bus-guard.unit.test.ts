@@ -1,6 +1,6 @@
-import { App, Stack, type StackProps } from 'aws-cdk-lib'
-import type { Template } from 'aws-cdk-lib/assertions'
-import { EventBus } from 'aws-cdk-lib/aws-events'
+import { App, CfnOutput, NestedStack, Stack, type StackProps, Stage } from 'aws-cdk-lib'
+import { Match, Template } from 'aws-cdk-lib/assertions'
+import { type CfnEventBusPolicy, EventBus } from 'aws-cdk-lib/aws-events'
 import { AccountRootPrincipal, PolicyStatement } from 'aws-cdk-lib/aws-iam'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
@@ -130,6 +130,90 @@ describe('the policy statements of one bus', () => {
     expect(order(template())).toEqual({
       OtherDenyForgedEvents: [],
       OutboxDenyForgedEvents: ['OtherDenyForgedEvents'],
+    })
+  })
+})
+
+describe('guards of one bus in several stacks', () => {
+  function addGuard(stack: Stack, busName = 'company'): TransactionalOutbox {
+    const eventBus = EventBus.fromEventBusName(stack, 'Bus', busName)
+    const outbox = new TransactionalOutbox(stack, 'Outbox', {
+      source: stack.node.path,
+      eventBus,
+      monitoring: false,
+    })
+    outbox.guardEventBus()
+    return outbox
+  }
+
+  it('fail synth for each two stacks that can deploy at the same time', () => {
+    const app = new App()
+    const [shop, stock, billing] = [
+      new Stack(app, 'Shop'),
+      new Stack(app, 'Stock'),
+      new Stack(app, 'Billing'),
+    ]
+    const eventBus = new EventBus(shop, 'Bus', { eventBusName: 'company' })
+    new TransactionalOutbox(shop, 'Outbox', { eventBus }).guardEventBus()
+    addGuard(stock)
+    addGuard(new NestedStack(billing, 'Inner'))
+    billing.node.addDependency(shop)
+    const message = messageOf(() => app.synth())
+    expect(message.match(/'\w+' and '\w+'(?=, which guard the same bus)/g)).toEqual([
+      "'Stock' and 'Shop'",
+      "'Billing' and 'Stock'",
+    ])
+    expect(message).toContain('`later.addStackDependency(earlier)`')
+  })
+
+  it('pass with any order, also through another stack or a reference', () => {
+    const app = new App()
+    const [shop, stock, between] = [
+      new Stack(app, 'Shop'),
+      new Stack(app, 'Stock'),
+      new Stack(app, 'Between'),
+    ]
+    addGuard(shop)
+    new CfnOutput(between, 'Table', { value: addGuard(stock).table.tableName })
+    shop.node.addDependency(new EventBus(between, 'Other'))
+    expect(() => app.synth()).not.toThrow()
+  })
+
+  it('need no order for another bus, Region or stage', () => {
+    const app = new App()
+    const env = { account: '111122223333', region: 'eu-west-1' }
+    addGuard(new Stack(app, 'Shop', { env }))
+    addGuard(new Stack(app, 'Stock', { env }), 'stock')
+    addGuard(new Stack(app, 'Abroad', { env: { ...env, region: 'us-east-1' } }))
+    addGuard(new Stack(new Stage(app, 'Later'), 'Billing', { env }))
+    expect(() => app.synth()).not.toThrow()
+  })
+
+  it("are put in order in nested stacks, and follow the app's references", () => {
+    const parent = new Stack(new App(), 'Shop')
+    const [first, second] = [new NestedStack(parent, 'First'), new NestedStack(parent, 'Second')]
+    addGuard(first)
+    addGuard(second)
+    addGuard(new NestedStack(parent, 'Apart'), 'apart')
+    // The first stack then waits for the parent's guard, so that guard cannot wait for either.
+    const own = addGuard(parent).node.findChild('DenyForgedEvents') as CfnEventBusPolicy
+    new CfnOutput(first, 'Guard', { value: own.ref })
+    const resources: Record<string, { DependsOn?: string[] }> =
+      Template.fromStack(parent).toJSON()['Resources']
+    const waitsFor = (prefix: string) =>
+      Object.entries(resources).flatMap(([id, { DependsOn = [] }]) =>
+        id.startsWith(prefix) ? DependsOn : [],
+      )
+    expect(waitsFor('Second')).toEqual([expect.stringMatching(/^FirstNestedStack/)])
+    expect(['First', 'Apart', 'OutboxDenyForgedEvents'].flatMap(waitsFor)).toEqual([])
+  })
+
+  it("wait for a nested stack's guard in its parent", () => {
+    const parent = new Stack(new App(), 'Shop')
+    addGuard(new NestedStack(parent, 'Inner'))
+    addGuard(parent)
+    Template.fromStack(parent).hasResource('AWS::Events::EventBusPolicy', {
+      DependsOn: [Match.stringLikeRegexp('^InnerNestedStack')],
     })
   })
 })
