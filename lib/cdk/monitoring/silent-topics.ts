@@ -5,12 +5,11 @@ import { CfnResource } from 'aws-cdk-lib'
 import { CfnTopic } from 'aws-cdk-lib/aws-sns'
 import type { IConstruct } from 'constructs'
 import { isObject } from '../../util/guards.js'
-import { namesManagedKey } from '../encryption-key.js'
 import { finalProperty, finalReferences, member } from '../synth/final-values.js'
 import { oncePerStage } from '../synth/finished-app.js'
 import { isResource } from '../synth/resource-type.js'
 import { addNotes, type Warning } from '../synth/validation.js'
-import { reportManagedKey } from './topic.js'
+import { validateTopicKey } from './topic-key.js'
 
 /** For each resource type, the property that names its topics. */
 type TopicProperties = Readonly<Record<string, string>>
@@ -43,9 +42,7 @@ export function reportSilentTopics(alarm: CfnResource): void {
       if (String(finalProperty(alarm, 'actionsEnabled')) === 'false') return []
       const topics = finalReferences(alarm, 'alarmActions').filter((target) => isResource(target, CfnTopic))
       for (const topic of topics) addNotes(topic, checkTopic(topic))
-      return [...new Set(topics)]
-        .filter((topic) => namesManagedKey(finalProperty(topic, 'kmsMasterKeyId'), 'sns'))
-        .flatMap((topic) => reportManagedKey(alarm, topic))
+      return [...new Set(topics)].flatMap((topic) => validateTopicKey(alarm, topic))
     },
   })
 }

@@ -2,7 +2,7 @@ import { Annotations, App, Stack } from 'aws-cdk-lib'
 import { SlackChannelConfiguration } from 'aws-cdk-lib/aws-chatbot'
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
 import { AnyPrincipal, type IPrincipal, PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
-import { Alias } from 'aws-cdk-lib/aws-kms'
+import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { CfnSubscription, CfnTopicInlinePolicy, type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
 import { EmailSubscription } from 'aws-cdk-lib/aws-sns-subscriptions'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -107,4 +107,43 @@ it("refuses SNS's own key on a second topic, once for all its alarms", () => {
   const second = new Topic(stack, 'Second', { masterKey: Alias.fromAliasName(stack, 'Key', 'alias/aws/sns') })
   addOutbox(stack, subscribedTopic(stack, 'First'), second, second)
   expect(synthErrorsOf(stack)).toEqual([expect.stringMatching(/`alias\/aws\/sns`.*`masterKey`/)])
+})
+
+function encryptedTopic(stack: Stack, id: string, masterKey: IKey) {
+  const topic = new Topic(stack, id, { masterKey })
+  topic.addSubscription(new EmailSubscription(EMAIL))
+  return topic
+}
+
+it('refuses a second topic whose key CloudWatch may not use, once for all its alarms', () => {
+  const stack = new Stack(new App(), 'Shop')
+  const key = new Key(stack, 'Key')
+  key.grantDecrypt(new ServicePrincipal('budgets.amazonaws.com'))
+  const second = encryptedTopic(stack, 'Second', key)
+  addOutbox(stack, subscribedTopic(stack, 'First'), second, second)
+  expect(synthErrorsOf(stack)).toEqual([expect.stringMatching(/'Shop\/Second\/Resource'.*`key\.grant\(/)])
+})
+
+it("accepts a second topic's key that CloudWatch may use, and warns once about each that it cannot read", () => {
+  const app = new App()
+  const [keys, stack] = [new Stack(app, 'Keys'), new Stack(app, 'Shop')]
+  const [granted, open] = [new Key(keys, 'Granted'), new Key(stack, 'Open')]
+  granted.grant(new ServicePrincipal('cloudwatch.amazonaws.com'), 'kms:Decrypt', 'kms:GenerateDataKey')
+  open.addToResourcePolicy(
+    new PolicyStatement({ principals: [new AnyPrincipal()], actions: ['kms:*'], resources: ['*'] }),
+  )
+  const imported = Key.fromKeyArn(stack, 'Key', 'arn:aws:kms:eu-west-1:111122223333:key/8f0e3a4e-0000')
+  const unknown = encryptedTopic(stack, 'Unknown', imported)
+  addOutbox(
+    stack,
+    encryptedTopic(stack, 'First', imported),
+    encryptedTopic(stack, 'Second', granted),
+    encryptedTopic(stack, 'Third', open),
+    unknown,
+    unknown,
+  )
+  expect(findingsOf(app)).toEqual([
+    'warning /Shop/Outbox/Monitoring topicKey',
+    'warning /Shop/Unknown topicKey',
+  ])
 })
