@@ -55,7 +55,9 @@ export class ShopStack extends Stack {
       timeout: Duration.seconds(10),
     })
     // The inbox shares the outbox's table, so the repositories use that table in the listener too.
-    outbox.addConsumer(loyalty, { handler: listener, inbox: { table: outbox.table } })
+    const consumer = outbox.addConsumer(loyalty, { handler: listener, inbox: { table: outbox.table } })
     outbox.grantReadWrite(listener)
+    // The server must not publish before the consumer is ready for its events.
+    api.service.node.addDependency(consumer, listener)
   }
 }
