@@ -37,7 +37,7 @@ export async function applyPlans(
   erased.push(...(await step(all('notices'), () => eraseNotices(context, aggregates, feedback))))
   erased.push(...(await eraseConsumers(context, all('listed'), isAwaited, feedback)))
   if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
-  const checked = [...all('folders'), ...all('queues'), ...all('former')]
+  const checked = [...all('older'), ...all('folders'), ...all('queues'), ...all('former')]
   // After an interruption, the last step has already failed every aggregate.
   if (!feedback.isInterrupted()) erased.push(...checked.filter(isShown))
   return plans.map((plan) => toResult(plan, selectFindings(erased, plan.aggregate)))

@@ -1,7 +1,12 @@
 // Finds the consumers that an erasure must search, and reads each one's settings.
 
+import { REPLAY_PREFIX } from '../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
+import { parseReplayRecords } from '../../replay/replay-records.js'
+import { goOnIfDenied } from '../denied-reads.js'
 import { deniedAction } from '../errors.js'
+import { readPartition } from '../shared/aws/read-partition.js'
+import { readQueueCutoff } from '../shared/consumers/queue-cutoff.js'
 import { type Consumer, stopIfNoDefinition } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
@@ -12,7 +17,12 @@ import {
 } from '../shared/deployment/find-consumers.js'
 import { type FullRoute, withOtherRules } from '../shared/deployment/listeners.js'
 import { findRemainingConsumers } from '../shared/deployment/remaining-consumers.js'
-import { CONCURRENT_CONSUMERS, type ConsumerRoute, type FoundConsumers } from '../shared/deployment/routes.js'
+import {
+  CONCURRENT_CONSUMERS,
+  type ConsumerRoute,
+  type FoundConsumers,
+  listBusSubscribers,
+} from '../shared/deployment/routes.js'
 import { findUnlistedConsumers, withRowSources } from '../shared/deployment/row-sources.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { findConsumerStack } from './consumer-flags.js'
@@ -48,6 +58,8 @@ export interface ReadableTarget
   readonly consumer: Consumer
   /** The deployed subscription, if the role may read the stack's events. */
   readonly subscription: () => Promise<Subscription | undefined>
+  /** The queue has no event that was published before this time. Undefined if that is unknown. */
+  readonly cutoff: () => Promise<number | undefined>
 }
 
 interface UnreadableTarget {
@@ -128,7 +140,9 @@ async function readGroup(
       const consumer = await deployment.consumer(route)
       const subscription = async (): Promise<Subscription | undefined> =>
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
-      targets.push({ ...route, name: consumer.name, consumer, subscription })
+      const cutoff = (): Promise<number | undefined> =>
+        readCutoff(context, deployment, route, consumer).catch(goOnIfDenied)
+      targets.push({ ...route, name: consumer.name, consumer, subscription, cutoff })
     } catch (error) {
       stopIfNoDefinition(error)
       targets.push({ name: route.name, patterns: route.patterns, why: whyUnreadable(error, context) })
@@ -136,6 +150,22 @@ async function readGroup(
   for (const { name, error } of unread)
     targets.push({ name, patterns: [undefined], why: whyUnreadable(error, context) })
   return { routes, unread, targets, consumers: targets.flatMap(({ consumer }) => consumer ?? []) }
+}
+
+/** This is read anew for each check, because a redrive may have put an old event into the queue. */
+async function readCutoff(
+  context: Context,
+  deployment: Deployment,
+  route: FullRoute,
+  consumer: Consumer,
+): Promise<number | undefined> {
+  const { clients, outbox } = context
+  const subscribers = (await listBusSubscribers(deployment)).filter(
+    ({ targetArn }) => targetArn === route.queueArn,
+  )
+  return readQueueCutoff(context, { consumer, subscribers, subscription: route }, () =>
+    readPartition(clients, outbox, `${REPLAY_PREFIX}${outbox.name}`).then(parseReplayRecords),
+  )
 }
 
 function whyUnreadable(error: unknown, context: Context): string {

@@ -1,10 +1,10 @@
 // Decides which events a run leaves in the table and the archive. The command stores nothing, so those two places are all
 // that leads the next run to an event's other copies. An event stays if erasing it would hide such a copy:
 //
-// 1. A consumer has yet to finish it, or is paused and may have it in its queue (`queue-place.ts`). Its dead letter stays
-//    too, if it gets one meanwhile.
+// 1. It may still reach a consumer's handler (`queue-place.ts`). Its dead letter stays too, if it gets one meanwhile.
 // 2. It has an unlisted source, and a place that may hold such events was not reached. That is a consumer that could not be
 //    read (`consumer-places.ts`), a leftover (`former-places.ts`), or a consumer whose letters this run failed to erase.
+// 3. It shows that `--archive-since` may have left out the aggregate's older events (`older-objects.ts`).
 //
 // Each of these places has a gap, so a run that keeps an event never succeeds.
 
@@ -17,7 +17,7 @@ import { keepUnlistedEvents } from './unlisted-sources.js'
 interface Searched {
   readonly aggregate: AggregateName
   readonly erasure: Erasure
-  readonly places: Readonly<Record<'queues' | 'listed' | 'former', readonly Finding[]>>
+  readonly places: Readonly<Record<'queues' | 'listed' | 'former' | 'older', readonly Finding[]>>
 }
 
 interface KeptEvents {
@@ -26,7 +26,7 @@ interface KeptEvents {
   readonly unlisted: readonly Finding[]
 }
 
-/** The events that a consumer has yet to finish. */
+/** The events that may still reach a handler. */
 export function findAwaitedEvents(plans: readonly Searched[]): IsKept {
   return collectKept(plans.flatMap(({ places }) => places.queues))
 }
@@ -36,10 +36,11 @@ export function findKeptEvents(plans: readonly Searched[], erased: readonly Find
   const unlisted = plans.flatMap(({ aggregate, erasure }) =>
     selectFindings(erased, aggregate).map((one) => (isReached(one) ? one : keepUnlistedEvents(erasure, one))),
   )
-  const searched = plans.flatMap(({ places: { queues, listed, former } }) => [
+  const searched = plans.flatMap(({ places: { queues, listed, former, older } }) => [
     ...queues,
     ...listed,
     ...former,
+    ...older,
   ])
   return { isKept: collectKept([...searched, ...unlisted]), unlisted }
 }

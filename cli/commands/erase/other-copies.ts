@@ -47,16 +47,12 @@ export async function readDeployedCopies(
 }
 
 /** Adds the copies that every outbox has to those that the search found. */
-export function listOtherCopies(
-  { options: { archiveSince } }: Context,
-  found: readonly OtherCopy[],
-): OtherCopy[] {
+export function listOtherCopies(found: readonly OtherCopy[]): OtherCopy[] {
   return [
     events("table's stream", within(DAY_SECONDS)),
     events("table's point-in-time recovery", within(35 * DAY_SECONDS)),
     events('backups, exports and S3 replicas', 'when you delete them'),
     events('buckets of a former archive or consumer', 'when you delete them'),
-    ...(archiveSince === undefined ? [] : [events(`archive before ${archiveSince}`, 'not searched')]),
     events("redrive queue, bus's dead-letter queue", within(14 * DAY_SECONDS)),
     ...found,
     { place: 'idempotency records', holds: 'results', expires: `after their ttlSeconds${BY_TTL}` },

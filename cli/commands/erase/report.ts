@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Preview, Printer, Report } from '../operation.js'
 import { aggregateWord } from '../printed-command.js'
+import { hasArchive } from '../shared/aws/archive.js'
 import { consumerText } from '../shared/consumers/consumer-status.js'
 import { listFirst, plural, printable, shellWord, textTable } from '../text.js'
 import type { Context } from './erasure.js'
@@ -65,7 +66,7 @@ function report(context: Context, results: readonly Result[]): Report {
       ),
       '',
       ...(only ? [] : documents.flatMap((one) => explainResult(one) ?? [])).map(printable),
-      printable(lastLine + reminder(results.flatMap(({ gaps }) => gaps))),
+      printable(lastLine + describeUnread(context) + reminder(results.flatMap(({ gaps }) => gaps))),
     ],
     isFailed: !complete,
   }
@@ -140,6 +141,12 @@ function otherConsumerLines(documents: readonly EraseDocument[]): string[] {
       command ? printable(`To search ${name}: ${command}`) : [],
     ),
   ]
+}
+
+function describeUnread({ outbox, options: { archiveSince } }: Context): string {
+  return archiveSince !== undefined && hasArchive(outbox)
+    ? ` The archive was searched only from ${archiveSince} on.`
+    : ''
 }
 
 /** Without this sentence, the last line would suggest that nothing is left to do. */

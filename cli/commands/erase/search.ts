@@ -12,6 +12,7 @@ import type { Context, Erasure } from './erasure.js'
 import { type Finding, type Gap, isShown, type OtherCopy, selectFindings, uncheckedPlace } from './finding.js'
 import { type FormerPlaces, inspectFormerPlaces, judgeFormerPlace } from './former-places.js'
 import type { LetterSources, ReadLetters } from './letters-place.js'
+import { checkOlderObjects } from './older-objects.js'
 import { listOtherCopies, readDeployedCopies } from './other-copies.js'
 import { type FoldersFinding, searchOtherFolders } from './other-folders.js'
 import { searchNotices, searchTable, type TableFinding } from './outbox-places.js'
@@ -29,7 +30,9 @@ export interface Stores {
 export interface Plan extends Result {
   readonly erasure: Erasure
   readonly consumers: ConsumersToSearch
-  readonly places: OutboxFindings & ConsumerFindings & { readonly former: readonly Finding[] }
+  readonly places: OutboxFindings &
+    ConsumerFindings &
+    Readonly<Record<'older' | 'former', readonly Finding[]>>
 }
 
 interface OutboxFindings {
@@ -86,6 +89,7 @@ async function planAggregate(
 
   const events = [...table, ...archive].flatMap(({ published }) => published)
   const erasure = { ...context, aggregate, published: new Map(events.map((event) => [event.eventId, event])) }
+  const older = checkOlderObjects(erasure)
   const deployed = await shared.readDeployed(listUnlistedSources(context, events))
   const { consumers } = deployed
   const former = [
@@ -96,7 +100,9 @@ async function planAggregate(
   ]
   const { unlisted, listed, queues } = await searchConsumers(erasure, consumers, shared.readLetters, feedback)
 
-  const found = [unlisted, table, notices, listed, archive, folders, queues, former].flat().filter(isShown)
+  const found = [unlisted, table, notices, listed, archive, older, folders, queues, former]
+    .flat()
+    .filter(isShown)
   const hasEvents = found.some((finding) => finding.events > 0)
   const names = [...archive, ...folders, ...listed].flatMap(({ otherNames }) => otherNames)
   const similar = hasEvents ? [] : await findSimilarNames(context, aggregate, names)
@@ -104,16 +110,13 @@ async function planAggregate(
   return {
     aggregate,
     found,
-    gaps: [...remarks, ...former, ...unlisted, ...queues, deployed].flatMap(({ gaps }) => gaps),
-    copies: listOtherCopies(
-      context,
-      [deployed, ...remarks].flatMap(({ copies }) => copies),
-    ),
+    gaps: [...remarks, ...older, ...former, ...unlisted, ...queues, deployed].flatMap(({ gaps }) => gaps),
+    copies: listOtherCopies([deployed, ...remarks].flatMap(({ copies }) => copies)),
     // A similar name that the user has given too cannot be missed.
     similar: similar.filter((name) => !shared.aggregates.some((given) => isSameAggregate(given, name))),
     erasure,
     consumers,
-    places: { unlisted, table, notices, listed, archive, folders, queues, former },
+    places: { unlisted, table, notices, listed, archive, older, folders, queues, former },
   }
 }
 

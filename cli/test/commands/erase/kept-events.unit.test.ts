@@ -18,7 +18,7 @@ const finding = (more: Partial<Finding> = {}): Finding => ({ ...emptyFinding(agg
 const planWith = (places: object = {}) => ({
   aggregate,
   erasure,
-  places: { queues: [], listed: [], former: [], ...places },
+  places: { queues: [], listed: [], former: [], older: [], ...places },
 })
 
 function keptIds(
@@ -34,7 +34,7 @@ it('keeps nothing if every place was reached', () => {
   expect(keptIds(planWith({ queues: [finding()] }), [finding()])).toEqual([])
 })
 
-it.each(['queues', 'listed', 'former'])('keeps the events that a finding of `%s` needs', (place) => {
+it.each(['queues', 'listed', 'former', 'older'])('keeps the events that a finding of `%s` needs', (place) => {
   expect(keptIds(planWith({ [place]: [finding({ kept: ['own'] })] }))).toEqual(['own'])
 })
 

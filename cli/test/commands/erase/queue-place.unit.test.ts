@@ -42,6 +42,7 @@ async function check({
   readsPosition = true,
   hasRestarted = false,
   handlerAge = 0,
+  oldestMessageAge = 0,
   mappingState = 'Enabled',
   options = {},
 }) {
@@ -101,8 +102,16 @@ async function check({
     handlerAge === 0
       ? undefined
       : { ...route, stack: 'Shop', periods, sources: [], sameInboxSince: 0, functionDeployments: [] }
+  const cutoff = async () => (oldestMessageAge === 0 ? undefined : START - oldestMessageAge)
   const look = async (letters: ShownLetter[], earlier?: QueueFinding) => {
-    const queue = { consumer: source.consumer, patterns, subscription, letters, lettersReadAt: clock.now() }
+    const queue = {
+      consumer: source.consumer,
+      patterns,
+      subscription,
+      cutoff,
+      letters,
+      lettersReadAt: clock.now(),
+    }
     return checkQueue(erasure, queue, UNATTENDED, earlier)
   }
   const found = await look(isDead ? [letter] : [])
@@ -166,9 +175,9 @@ it.each([
   ['the position', { readsPosition: false }],
   ['the drops and skips', { readsRecords: false }],
   ['the queue of a consumer without an inbox', { readsQueue: false, hasInbox: false }],
-])('does not reach the queue if the role may not read %s, even with --undelivered', async (_, facts) => {
-  const { gaps } = await check({ ...GO_AHEAD, effect: 'COMPLETED', ...facts })
-  expect(gaps).toEqual(['you lack permission: deploy `consumer.grantOperate(role)`'])
+])('fails and keeps the event if the role may not read %s, even with --undelivered', async (_, facts) => {
+  const { gaps, kept } = await check({ ...GO_AHEAD, effect: 'COMPLETED', ...facts })
+  expect([gaps, kept]).toEqual([['you lack permission: deploy `consumer.grantOperate(role)`'], ['e1']])
 })
 
 it.each([
@@ -229,11 +238,13 @@ it.each([
   ['a later one may have overtaken', { hasHold: false, reached: 3 }],
   ['a filter may have excluded', { filter: { cents: [{ numeric: ['>', 5.0000001] }] } }],
   ['is below a position from before the versions started again', { reached: 3, hasRestarted: true }],
-])('with --undelivered, erases an event that %s, and still fails', async (_, facts) => {
+])('keeps an event that %s, until the queue has only newer messages', async (_, facts) => {
   expect(await check(facts)).toMatchObject({ undelivered: { length: 1 }, gaps: { length: 1 } })
-  const { gaps, kept, notChecked } = await check({ ...facts, ...GO_AHEAD })
-  expect([gaps, kept]).toEqual([[expect.stringContaining('another run cannot see that')], []])
+  const { gaps, kept, notChecked } = await check({ ...facts, ...GO_AHEAD, oldestMessageAge: HOUR })
+  expect([gaps, kept]).toEqual([[expect.stringContaining('run it again')], ['e1']])
   expect(notChecked).toMatchObject([{ place: 'queue of Mail' }])
+  const later = await check({ ...facts, oldestMessageAge: HOUR - 1 })
+  expect(later).toMatchObject({ undelivered: [], gaps: [], kept: [], notChecked: [] })
 })
 
 it.each([
@@ -241,7 +252,7 @@ it.each([
   ['has no order', { hasHold: false }],
   ['has no inbox', { hasInbox: false }],
 ])('keeps the event of a paused consumer that %s, even with --undelivered', async (_, facts) => {
-  const paused = { ...facts, ...GO_AHEAD, mappingState: 'Disabled' }
+  const paused = { ...facts, ...GO_AHEAD, mappingState: 'Disabled', oldestMessageAge: 1 }
   expect(await check(paused)).toMatchObject({ gaps: [expect.stringContaining('is paused')], kept: ['e1'] })
   expect(await check({ ...paused, count: 0 })).toMatchObject({ gaps: [], kept: [] })
 })

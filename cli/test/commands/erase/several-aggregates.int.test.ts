@@ -4,7 +4,7 @@ import { GetObjectCommand, PutObjectCommand, S3, S3Client } from '@aws-sdk/clien
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
-import { afterAll, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { archived } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
@@ -161,6 +161,54 @@ it('finishes an interrupted erasure of 20 aggregates, and leaves every other lin
   await signIn(cloud)
   const { out } = await runCli(['list', '--status', 'dead', '--consumer', 'Mail', ...place])
   expect(out.match(/Thing\/\S+/g)).toEqual(['Thing/bystander'])
+})
+
+describe('--archive-since', () => {
+  const FLAGS = '--yes --archive-since 2026-10-02T09:30Z'
+  const createVersion = (aggregateId: string, aggregateVersion?: number, day = '2026-10-02') =>
+    JSON.stringify(
+      archived(randomUUID(), {
+        aggregateType: 'Thing',
+        aggregateId,
+        occurredAt: `${day}T09:00:00.000Z`,
+        detail: JSON.stringify({ metadata: { aggregateVersion, eventIndex: 0, eventCount: 1 } }),
+      }),
+    )
+
+  it('fails each time while the versions show that older objects may have events', async () => {
+    const [first, second, third] = [1, 2, 3].map((version) => createVersion('late', version))
+    const readOlder = await archive('2026-10-01', [[first]])
+    const readNewer = await archive('2026-10-02', [[third, second]])
+    for (let run = 0; run < 2; run += 1)
+      expect(await erase(`Thing/late ${FLAGS}`)).toMatchObject({
+        code: 1,
+        out: expect.stringMatching(/^not reached +archive before 2026-10-02T09:00:00.000Z: .* version 2/m),
+      })
+    expect([await readOlder(), await readNewer()]).toEqual([[[first]], [[second]]])
+
+    expect((await erase('Thing/late --yes --archive-since 2026-10-01')).code).toBe(0)
+    expect([await readOlder(), await readNewer()]).toEqual([[[]], [[]]])
+  })
+
+  it('fails if it finds an event from before that time', async () => {
+    await archive('2026-10-02', [[createVersion('early', undefined, '2026-10-01')]])
+    expect(await erase(`Thing/early ${FLAGS}`)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('has an event from 2026-10-01'),
+    })
+  })
+
+  it('succeeds without such a sign, and says what it has not searched', async () => {
+    await archive('2026-10-02', [
+      [createVersion('whole', 2), createVersion('whole', 1), createVersion('plain')],
+    ])
+    const { code, out } = await erase(`Thing/whole Thing/plain ${FLAGS}`)
+    expect(out).toMatch(/^not checked +archive before 2026-10-02T09:00:00.000Z/m)
+    expect(out).toContain(
+      '2 of 2 aggregates. The archive was searched only from 2026-10-02T09:30:00.000Z on.',
+    )
+    expect(code).toBe(0)
+  })
 })
 
 it('downloads each of 1,000 objects once for 20 aggregates, and again only to rewrite it', async () => {
