@@ -27,7 +27,7 @@ It exits with 1 if something failed, if it refused or stopped early, if it was d
 | command | also exits with 1 if |
 | --- | --- |
 | \`doctor\` | it finds a \`problem\`, such as a pause; a \`warning\` or a consumer's backlog does not count |
-| \`verify\` | an event is missing and was not resent, a consumer could not be checked, two consumers share an inbox, other code took its messages, or a part of the range is too old to check |
+| \`verify\` | an event is missing and was not resent, a consumer could not be checked, two consumers share an inbox, other code took its messages, a consumer handles events of an unlisted source, or a part of the range is too old to check or is in a former table |
 | \`list --consumer\` | it found no dead letter, but could not read the whole queue or bucket |
 | \`show\`, \`orphans\`, \`replay --event\` | it does not find the event |
 | \`redrive\` | an event that you named by ID is skipped or missing, or its copy in the DLQ could not be deleted |

@@ -39,7 +39,7 @@ export const JSON_DOCUMENTS: Readonly<Record<string, JsonDocument>> = {
       "The document's `missing` is a count. A consumer's lists `{ eventId, type, aggregateType, aggregateId, aggregateVersion, publishedAt }`.",
       "`lostAtLeast` is how many of a consumer's `missing` are certainly lost. The rest may still be queued.",
       '`earlier` lists `{ type, events, first, last, examples, replay }`. `type` is null for events that are older than the consumer. `replay` is a command, or null if that would send dead or unknown events too.',
-      '`unknown` lists `{ code, reason, next, events, eventIds }`, and `unwanted` lists `{ type, schemaVersion, events }`. `gaps` also names a wrong source.',
+      '`unknown` lists `{ code, reason, next, events, eventIds }`, and `unwanted` lists `{ type, schemaVersion, events }`. `errors` also names a wrong source.',
       "If the stack has consumers that don't take this outbox's sources from its bus, `foreignConsumers` names them. They are not checked, and don't affect `complete`.",
       '`--resend` adds `resent`, which lists `{ consumer, id, state, sent, failed, leftOut, reason }`. The other fields are from before it sent anything.',
     ],

@@ -110,6 +110,10 @@ it("with the outbox's table gone, its backup deploys in the page's order", async
   await place(7)
   expect((await readEffects('Shipping')).filter((order) => order > 5)).toEqual([7])
   expect(await run('doctor')).toMatch(/\nok +mapping source /)
+
+  expect(await run('verify', 1)).toContain("may be in the outbox's former table, which was not checked")
+  await cloud.clock.skip('20m')
+  await run('verify --since 1m')
 })
 
 it("a consumer's own inbox is restored with the page's sample, and `recover` names `inbox.keys` without it", async () => {

@@ -5,20 +5,21 @@ import { hasArchive } from '../shared/aws/archive.js'
 import { readBacklog } from '../shared/consumers/queue-backlog.js'
 import { MAX_BACKLOG_MS } from '../shared/consumers/queue-cutoff.js'
 import { isoTime, plural } from '../text.js'
+import type { CheckedRows } from './continuation.js'
 import type { VerifyContext } from './options.js'
 import type { ReconciledConsumer } from './reconciler.js'
 
-/**
- * One error for the rows that have left the table, and one for each consumer whose records do not go back far enough.
- *
- * @param keptSince set if the range has events that have left the table
- */
+/** The errors for the rows that are not in the table, and for each consumer whose records do not go back far enough. */
 export async function describeOutOfReach(
   context: VerifyContext,
-  keptSince: number | undefined,
+  { keptSince, formerTableUntil }: CheckedRows,
   reconciled: readonly ReconciledConsumer[],
 ): Promise<string[]> {
   const errors = keptSince === undefined ? [] : [describeGoneRows(context, keptSince)]
+  if (formerTableUntil !== undefined)
+    errors.push(
+      `Events from up to ${isoTime(formerTableUntil)} may be in the outbox's former table, which was not checked. Use a later --since`,
+    )
   for (const one of reconciled) {
     const { tooOld } = one.tally
     if (tooOld === undefined || (await mayBeWaiting(context, one, tooOld.from))) continue

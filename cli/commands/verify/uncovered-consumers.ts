@@ -2,8 +2,8 @@
 //
 // Most of them consume another service's events, which is not a gap in this outbox's check. But a writer can give a row any
 // source, and the relay sends it. So if rows have a source that the construct does not list, the search for consumers
-// runs again as if it did. Each further consumer that wants such a row is a gap. So is such a row that no consumer wants,
-// although one handles its type: the writer's source is then probably wrong.
+// runs again as if it did. Each further consumer that wants such a row fails the command. So does such a row that no consumer
+// wants, although one handles its type: the writer's source is then probably wrong.
 
 import { consumerIn } from '../../../lib/deployed-names.js'
 import { parseSources } from '../../../lib/environment.js'
@@ -39,16 +39,16 @@ interface CheckedScope {
 
 interface UnlistedConsumer {
   readonly name: string
-  readonly gap: string
+  readonly error: string
   readonly isInApp: boolean
 }
 
 interface Uncovered {
   readonly foreign: string[]
-  readonly gaps: string[]
+  readonly errors: string[]
+  /** Whether a consumer of an unlisted source was not checked. */
+  readonly hasUnchecked: boolean
   readonly uncheckedInApp: string[]
-  /** These gaps leave no consumer unchecked. */
-  readonly wrongSources: string[]
   readonly plainRules?: number
   readonly forwardingRules?: string[]
   readonly plainSubscribers?: number
@@ -61,8 +61,9 @@ export async function findUncoveredConsumers(
   scope: CheckedScope,
 ): Promise<Uncovered> {
   const { options } = context
-  if (options.consumer !== undefined) return { foreign: [], gaps: [], uncheckedInApp: [], wrongSources: [] }
-  const { unlisted, wrongSources } = await findUnlistedGaps(context, deployment, scope)
+  if (options.consumer !== undefined)
+    return { foreign: [], errors: [], hasUnchecked: false, uncheckedInApp: [] }
+  const { unlisted, wrongSources } = await checkUnlistedSources(context, deployment, scope)
   const search = await findConsumers(deployment, { consumerStack: options.consumerStack })
   const { routes, unread } = await findForeignConsumers(deployment, search, options)
   const reported = [...scope.covered.subscriptions, ...scope.covered.unread, ...unlisted].map(
@@ -71,9 +72,9 @@ export async function findUncoveredConsumers(
   const rules = withoutRetiredTargets(await findOtherRules(deployment, search.routes))
   return {
     foreign: [...routes, ...unread].map(({ name }) => name).filter((name) => !reported.includes(name)),
-    gaps: unlisted.map(({ gap }) => gap),
+    errors: [...unlisted.map(({ error }) => error), ...wrongSources],
+    hasUnchecked: unlisted.length > 0,
     uncheckedInApp: unlisted.filter(({ isInApp }) => isInApp).map(({ name }) => name),
-    wrongSources,
     plainRules: rules.length,
     forwardingRules: rules.filter(({ targets }) => targets?.some(isBusTarget)).map(({ name }) => name),
     plainSubscribers: await countPlainSubscribers(deployment, search.routes),
@@ -100,7 +101,7 @@ export async function countPlainSubscribers(
   return count
 }
 
-async function findUnlistedGaps(
+async function checkUnlistedSources(
   { options, clock }: VerifyContext,
   deployment: Deployment,
   { since, covered, typesBySource }: CheckedScope,
@@ -126,12 +127,20 @@ async function findUnlistedGaps(
       const command = `verify --consumer ${shellWord(name)} --consumer-stack ${shellWord(stack)} --since ${new Date(since).toISOString()}`
       return wanted.length === 0
         ? []
-        : { name, isInApp: true, gap: `${describeGap(name, wanted)}, or run ${inlineCommand(command)}.` }
+        : {
+            name,
+            isInApp: true,
+            error: `${describeUnchecked(name, wanted)}, or run ${inlineCommand(command)}.`,
+          }
     })
   const inApp = await findUnreadInApp()
   const unreadable = unread
     .filter(({ name }) => !covered.unread.some((one) => one.name === name))
-    .map(({ name }) => ({ name, isInApp: inApp.includes(name), gap: `${describeGap(name, unlisted)}.` }))
+    .map(({ name }) => ({
+      name,
+      isInApp: inApp.includes(name),
+      error: `${describeUnchecked(name, unlisted)}.`,
+    }))
   const listed = parseSources(deployment.outbox.environment)
   const wrongSources = unlisted.flatMap((source) => {
     const types = [...(typesBySource.get(source) ?? [])]
@@ -160,6 +169,6 @@ function describeWrongSource(source: string, types: readonly string[]): string {
   return `A consumer handles ${listFirst(types)}, but no checked consumer takes such events from the unlisted source ${source}. Correct the writer's source. To deliver these events, add that source both to \`additionalSources\` and to the consumer's \`sources\`. See docs/verify.md#several-sources.`
 }
 
-function describeGap(name: string, sources: readonly string[]): string {
+function describeUnchecked(name: string, sources: readonly string[]): string {
   return `${name} was not checked, because the outbox does not list the source of its events. Add ${sources.join(', ')} to \`additionalSources\``
 }

@@ -60,29 +60,29 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     }
   }
 
-  it('names an unlisted source that no consumer takes, if one handles the type', async () => {
+  it('fails for an unlisted source that no consumer takes, if one handles the type', async () => {
     const unhandled = orderEvent('Counted', 'internal').create({ aggregateId: 'other', data: {} })
     await publish(change('shop', 'first'), unhandled)
     expect(await verify()).toMatchObject({ code: 0, complete: true, foreignConsumers: ['Tracking'] })
 
     await publish(change('mistyped', 'first'))
-    const gap = /A consumer handles Changed, but .* the unlisted source mistyped/
+    const error = /A consumer handles Changed, but .* the unlisted source mistyped/
     expect(await verify()).toMatchObject({
-      code: 0,
+      code: 1,
       complete: false,
-      gaps: [expect.stringMatching(gap)],
+      errors: [expect.stringMatching(error)],
       unwanted: expect.arrayContaining([{ type: 'Changed', schemaVersion: 1, events: 1 }]),
     })
     expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true, unchecked: [] })
-    expect(cloud.logLines(VERIFIER).join('\n')).toMatch(gap)
+    expect(cloud.logLines(VERIFIER).join('\n')).toMatch(error)
   })
 
-  it('is not complete while the consumer of an unlisted source is unchecked', async () => {
+  it('fails while the consumer of an unlisted source is unchecked', async () => {
     await publish(change('stock', 'unlisted'))
-    const gaps = [
+    const errors = [
       expect.stringMatching(/^Stock was not checked.*Add stock to.*--consumer Stock --consumer-stack Team/),
     ]
-    expect(await verify()).toMatchObject({ code: 0, complete: false, gaps, unwanted: [] })
+    expect(await verify()).toMatchObject({ code: 1, complete: false, errors, unwanted: [] })
     expect(countsIn(await verify(['--consumer', 'Stock', '--consumer-stack', 'Team']))).toEqual({
       Stock: { handled: 1 },
     })
@@ -171,9 +171,9 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
     await deploy(BEFORE)
     await expectNoRename()
     expect(await verify()).toMatchObject({
-      code: 0,
+      code: 1,
       missing: 0,
-      gaps: [expect.stringContaining('Stock was not checked'), expect.stringContaining('source kiosk')],
+      errors: [expect.stringContaining('Stock was not checked'), expect.stringContaining('source kiosk')],
     })
   })
 }

@@ -225,6 +225,14 @@ describe('says what it could not read', () => {
     expect((await read(9)).gaps).toEqual([])
   })
 
+  it('the time before a table that was created again under its name', async () => {
+    const recreated = await setUp([WEEK], { CreationDateTime: new Date(ago(10)) })
+    expect((await recreated.read(20)).gaps).toEqual([expect.stringContaining('created again')])
+    expect((await recreated.read(9)).gaps).toEqual([])
+    const original = await setUp([{ ...WEEK, at: 10 }], { CreationDateTime: new Date(ago(10)) })
+    expect((await original.read(20)).gaps).toEqual([])
+  })
+
   it('an edited row', async () => {
     const { publish, read } = await setUp([WEEK])
     await publish([1], { obDetail: 'secret' })
