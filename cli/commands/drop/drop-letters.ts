@@ -45,7 +45,7 @@ const WITHOUT_ROWS: Pick<LostEvents, 'find'> = {
 }
 
 /**
- * Discards a consumer's dead letters, each after its record is written. It leaves those that died after it looked.
+ * Discards a consumer's dead letters, each after its record is written. It leaves those that its plan did not have.
  * With `--aggregate`, an ID can also name a lost event. A stack without an outbox has no table for the records.
  */
 export function dropLetters(
@@ -114,9 +114,19 @@ export function dropLetters(
         onRemoved: (count) => progress(() => `${count} dropped`),
       })
       const isNew = ({ sentAt }: Letter): boolean => Date.parse(sentAt) > lookedAt
-      const rounds = { survey, plan, search, select, planOf, isNew, whyNew: 'it died during this run' }
+      const rounds = {
+        survey,
+        plan,
+        search,
+        select,
+        planOf: (seen: Survey, found: readonly Letter[]) => keepToConfirmed(planOf(seen, found), plan),
+        isNew,
+        whyNew: 'it died during this run',
+      }
       const last = plan.chosen.length === 0 ? plan : await removeInRounds(source, removal, rounds, options)
-      const stillDead = survey.letters.filter(({ shown }) => !removal.removed.has(shown.messageId))
+      const stillDead = [...survey.letters, ...last.skipped.map(({ letter }) => letter)].filter(
+        ({ shown }) => !removal.removed.has(shown.messageId),
+      )
       return {
         plan: { ...last, lost: recorded.lost },
         refusals: [...refusals, ...recorded.refusals],
@@ -128,20 +138,29 @@ export function dropLetters(
   }
 }
 
+/** A drop cannot be undone. So a later round only reports what it uncovers, such as the rest of a long FIFO group. */
+function keepToConfirmed(round: Plan, confirmed: Plan): Plan {
+  const ids = new Set(confirmed.chosen.map(({ shown }) => shown.messageId))
+  const isConfirmed = ({ shown }: Letter): boolean => ids.has(shown.messageId)
+  const uncovered = round.chosen
+    .filter((letter) => !isConfirmed(letter))
+    .map((letter) => ({ letter, why: 'it was hidden when the plan was made: run it again' }))
+  return { ...round, chosen: round.chosen.filter(isConfirmed), skipped: [...round.skipped, ...uncovered] }
+}
+
 export function droppedPrinter(options: DropOptions): Printer<ChosenDrops, DroppedLetters> {
   const printer = lettersPrinter('dropped', options)
   return {
     ...printer,
-    intro: (chosen) => [...introLines(chosen), ...sourceWarnings(chosen.plan.chosen, chosen)],
+    intro: (chosen) => [...introLines(chosen), ...sourceWarnings(chosen)],
     dryRun: (chosen) => addRefusals(printer.dryRun(chosen), chosen),
     result: ({ skips = [], ...removed }, chosen) => {
       const report = addRefusals(printer.result(removed, chosen), removed)
-      const { json, hints = [], warnings = [] } = report
+      const { json, hints = [] } = report
       return {
         ...report,
         json: { ...json, skips },
         hints: [...hints, ...skipLines(skips, chosen.isForeign)],
-        warnings: [...warnings, ...lateSourceWarnings(removed, chosen)],
       }
     },
   }
@@ -157,9 +176,9 @@ function introLines({ plan, isForeign, isRecorded }: ChosenDrops): string[] {
 }
 
 /** The record of a drop counts only in the sender's table. This does not refuse, because the source may be a former one. */
-function sourceWarnings(letters: readonly Letter[], { sources, consumer }: ChosenDrops): string[] {
+function sourceWarnings({ plan, sources, consumer }: ChosenDrops): string[] {
   if (sources.length === 0) return []
-  const unlisted = letters.flatMap(({ writtenFor, source }) =>
+  const unlisted = plan.chosen.flatMap(({ writtenFor, source }) =>
     writtenFor && source && !sources.includes(source) ? source : [],
   )
   const repair = `drop <eventId> --aggregate <Type/id> --consumer ${shellWord(consumer)} --stack <stack>`
@@ -168,14 +187,6 @@ function sourceWarnings(letters: readonly Letter[], { sources, consumer }: Chose
       `Warning: this outbox does not list the source ${source}. If another outbox sent those events, drop them with ` +
       "that outbox's stack, or its `verify --resend` brings them back. For each one that you have already dropped here, " +
       `run ${inlineCommand(repair, {})}, with that outbox's stack, profile and Region.`,
-  )
-}
-
-/** A FIFO queue shows some dead letters only after the question, when those before them are gone. */
-function lateSourceWarnings({ removal }: RemovedLetters, chosen: ChosenDrops): string[] {
-  const given = sourceWarnings(chosen.plan.chosen, chosen)
-  return sourceWarnings([...(removal?.removed.values() ?? [])], chosen).filter(
-    (line) => !given.includes(line),
   )
 }
 

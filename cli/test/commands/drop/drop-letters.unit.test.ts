@@ -5,20 +5,50 @@ import { START } from '../../../../test/support/fake-clock.js'
 import { dead, group, setUpDeadLetters } from '../shared/consumers/set-up.js'
 
 describe("dropping a consumer's dead letters", () => {
-  it('works through a FIFO group past the first ten, and says so before it asks', async () => {
-    const { drop, stillDead } = setUpDeadLetters(group(35).map((id) => dead(id)))
+  it('leaves what a FIFO group hides behind its first ten, says so before it asks, and fails', async () => {
+    const { drop, stillDead, notes } = setUpDeadLetters(group(35).map((id) => dead(id)))
     const questions: string[] = []
     const result = await drop(async (question) => (questions.push(question) ? 'y' : ''))
-    expect(result).toMatchObject({ code: 0, records: 35 })
-    expect(result.out.match(/^a\d+/gm)).toEqual(group(35))
-    expect(result.out).toMatch(/\n35 dropped, 0 skipped, 0 failed, 0 missing$/)
-    expect(questions).toEqual([expect.stringMatching(/Drop 10 .* about 25 more/)])
+    expect(result).toMatchObject({ code: 1, records: 10 })
+    expect(result.out.match(/^a\d+/gm)).toEqual(group(10))
+    expect(result.out).toContain('skipped  a11  it was hidden when the plan was made: run it again')
+    expect(notes).toContain('About 25 more cannot be listed yet. This run does not drop them.')
+    expect(notes.at(-1)).toMatch(/^There may be more dead letters: did not see about 15 messages/)
+    expect(questions).toEqual([expect.stringMatching(/^Drop 10 dead letters of Mail for good\?/)])
+    expect(stillDead()).toEqual(group(35).slice(10))
+  })
+
+  it.each([
+    [10, [0]],
+    [11, [1, 0]],
+    [25, [1, 1, 0]],
+  ])('succeeds with a FIFO group of %i only in the run that empties it', async (count, codes) => {
+    const { runDrop, stillDead } = setUpDeadLetters(group(count).map((id) => dead(id)))
+    for (const code of codes) expect((await runDrop([], { all: true, yes: true })).code).toBe(code)
     expect(stillDead()).toEqual([])
   })
 
-  it('counts the letters behind the first ten in a dry run', async () => {
-    const { out } = await setUpDeadLetters(group(14).map((id) => dead(id))).drop(undefined, true)
-    expect(out).toContain('10 would be dropped, and those that match among about 4 more')
+  it('leaves a named event that shows only after another one is dropped', async () => {
+    const { runDrop, stillDead } = setUpDeadLetters(group(11).map((id) => dead(id)))
+    expect(await runDrop(['a1', 'a11'], { yes: true })).toMatchObject({ code: 1, records: 1 })
+    expect(stillDead()).toEqual(group(11).slice(1))
+  })
+
+  it('leaves a letter that another reader had hidden', async () => {
+    const other = dead('b1')
+    const { drop, hidden, stillDead } = setUpDeadLetters([dead('a1'), other], [], { isFifo: false })
+    hidden.add(other)
+    expect((await drop(async () => (hidden.delete(other) ? 'y' : ''))).code).toBe(1)
+    expect(stillDead()).toEqual(['b1'])
+  })
+
+  it('counts the letters behind the first ten in a dry run, and fails', async () => {
+    const { drop, notes } = setUpDeadLetters(group(14).map((id) => dead(id)))
+    expect(await drop(undefined, true)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('10 would be dropped, 0 skipped'),
+    })
+    expect(notes.at(-1)).toContain('did not see about 4 messages')
   })
 
   it('leaves a letter that died while the user was asked', async () => {
@@ -33,7 +63,7 @@ describe("dropping a consumer's dead letters", () => {
       return 'y'
     })
     expect(out).toContain('skipped  b1  it died during this run')
-    expect(stillDead()).toEqual(['b1'])
+    expect(stillDead()).toEqual(['a11', 'b1'])
   })
 })
 
@@ -65,15 +95,6 @@ describe('dropping dead letters of a source that the outbox does not list', () =
     const { code, out } = await runDrop([], { all: true, yes: true, json: true })
     expect(warnedSources(notes)).toEqual(['billing', 'stock'])
     expect([code, JSON.parse(out), stillDead()]).toEqual([0, expect.any(Object), []])
-  })
-
-  it('warns afterwards of a source that was behind the first ten of a FIFO group', async () => {
-    const { drop, notes } = setUpDeadLetters([
-      ...group(10).map((id) => from('stock', id)),
-      from('billing', 'a11'),
-    ])
-    await drop(async () => 'y')
-    expect(warnedSources(notes)).toEqual(['billing', 'stock'])
   })
 
   it('does not warn of an event that no outbox sent', async () => {
