@@ -152,7 +152,9 @@ it.each([
 ])(
   "a replay to %s with %s on the consumer's own stack says that it has no rule there, and names the fix",
   async (name, flags, result) => {
-    const { code, text, last } = await outbox(`replay --since 1h --to ${name} ${flags} --stack Stock`)
+    const { code, text, last } = await outbox(
+      `replay --since 1h --to ${name} ${flags} --consumer-stack Stock --stack Stock`,
+    )
     const warning = `${name} has no rule or subscriber for this outbox's sources on this outbox's bus`
     expect(text).toMatch(RegExp(`^warning +${warning}.*${result}`, 'ms'))
     expect(last).toBe(
@@ -167,7 +169,9 @@ it.each([
   ['--dry-run', /^all +1$/m],
   ['--yes', /done: 1 sent/],
 ])('a replay with %s that has an event to send does not advise another stack', async (flag, result) => {
-  const { code, text, last } = await outbox(`replay --since 1h --to Tracking ${flag} --stack Stock`)
+  const { code, text, last } = await outbox(
+    `replay --since 1h --to Tracking ${flag} --consumer-stack Stock --stack Stock`,
+  )
   expect(text).toMatch(result)
   expect(last).toBe("Tracking has no rule or subscriber for this outbox's sources on this outbox's bus")
   expect(code).toBe(0)

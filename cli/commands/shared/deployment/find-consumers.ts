@@ -14,7 +14,7 @@ import type { Deployment } from './deployment.js'
 import { type BusRule, hasQueue, listAllPatterns, readBusRules } from './listeners.js'
 import { findQueueInStack } from './queue-readers.js'
 import { type ConsumerRoute, type FoundConsumers, findSubscribedRoutes } from './routes.js'
-import type { ConsumerConstruct } from './stack-constructs.js'
+import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
 import type { PageLimit } from './stack-history.js'
 import {
   type ConsumerStacks,
@@ -172,8 +172,8 @@ export async function namedConsumer(
 }
 
 /**
- * The queue of the consumer with this name, for a command that only sends to it. It asks the outbox's stack before
- * the bus, because a role that may replay need not be able to read the bus.
+ * The queue of the consumer with this name, for a command that only sends to it. Unlike `namedConsumer`, it also
+ * asks the outbox's stack, because a role that may replay need not be able to read the bus.
  *
  * @returns also the stack, if that is where it was found
  * @throws CliError when there is no such consumer, or there are several
@@ -183,10 +183,10 @@ export async function namedQueue(
   deployment: Deployment,
   name: string,
   options: ConsumerOptions,
-): Promise<{ readonly queue: ConsumerQueue; readonly stack?: string }> {
+): Promise<Located & { readonly queue: ConsumerQueue }> {
   const { clients, outbox } = deployment
   const { consumerStack, toQueue } = options
-  const inStack = async (stack: string): Promise<Located> => ({
+  const inStack = async (stack: string): Promise<Required<Located>> => ({
     arn: await findQueueInStack(deployment, stack, name, toQueue),
     stack,
   })
@@ -195,10 +195,16 @@ export async function namedQueue(
   })
   const locate = (): Promise<Located> => {
     if (consumerStack !== undefined) return inStack(consumerStack)
-    return outbox.stack === undefined ? onBus() : orElse(inStack(outbox.stack), onBus)
+    if (outbox.stack === undefined) return onBus()
+    const beside = inStack(outbox.stack)
+    // A queue's URL leaves no doubt about the consumer.
+    return orElse(
+      toQueue === undefined ? beside.then((one) => chooseOwn(deployment, name, options, one)) : beside,
+      onBus,
+    )
   }
   const { arn, stack } = await locate()
-  return { queue: await describeQueue(clients, await queueUrl(clients, arn)), stack }
+  return { queue: await describeQueue(clients, await queueUrl(clients, arn)), arn, stack }
 }
 
 interface Located {
@@ -206,11 +212,55 @@ interface Located {
   readonly stack?: string
 }
 
+/**
+ * A consumer in the outbox's stack can be another outbox's, so the bus decides. If the bus does not lead to the name, or
+ * cannot be read, the consumer must be inside the outbox's construct.
+ *
+ * @param beside the consumer with this name in the outbox's stack
+ */
+async function chooseOwn(
+  deployment: Deployment,
+  name: string,
+  options: ConsumerOptions,
+  beside: Required<Located>,
+): Promise<Located> {
+  const arn = await findQueueByRoute(deployment, name, options).catch((error: unknown): undefined => {
+    if (error instanceof SeveralConsumers || !(error instanceof CliError || isDenied(error))) throw error
+  })
+  if (arn !== undefined && isSameQueue(arn, beside.arn)) return beside
+  if (await isInsideOutbox(deployment, beside)) {
+    if (arn !== undefined) throw new SeveralConsumers(name)
+    return beside
+  }
+  if (arn !== undefined) return { arn }
+  throw new UnclearName(
+    `Found no rule or subscriber that sends this outbox's events to the consumer ${name}, so it may be another outbox's. ` +
+      `If its events come from another service, pass the publisher's stack as --stack. If you mean it, use --consumer-stack ${shellWord(beside.stack)}`,
+  )
+}
+
+async function isInsideOutbox(deployment: Deployment, { arn, stack }: Required<Located>): Promise<boolean> {
+  const contents = await deployment.stack(stack)
+  const queue = contents.resources.find(
+    ({ ResourceType, PhysicalResourceId = '' }) =>
+      ResourceType === 'AWS::SQS::Queue' && isSameQueue(PhysicalResourceId, arn),
+  )
+  return listConsumerConstructs(contents, deployment.outbox).some(
+    ({ prefix, parent }) => parent === 'this outbox' && queue?.LogicalResourceId?.startsWith(prefix),
+  )
+}
+
 /** None of the outbox's consumers has the name. */
 export class NoSuchConsumer extends CliError {}
 
 /** The bus has the name, but not for exactly one consumer that can be read. Looking elsewhere would be a guess. */
 class UnclearName extends CliError {}
+
+class SeveralConsumers extends UnclearName {
+  constructor(name: string) {
+    super(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
+  }
+}
 
 /** If neither search finds it, the user gets the first one's advice. */
 async function orElse<T>(first: Promise<T>, second: () => Promise<T>): Promise<T> {
@@ -243,8 +293,7 @@ async function findQueueByRoute(
     : await findConsumers(deployment, options)
   const [route, other] = routes.filter(isWanted)
   const namesake = unread.find((one) => one.name === name)
-  if (route !== undefined && (other ?? namesake) !== undefined)
-    throw new UnclearName(`Several consumers are named ${name}: choose one with --consumer-stack <name>`)
+  if (route !== undefined && (other ?? namesake) !== undefined) throw new SeveralConsumers(name)
   if (route?.presumedInStack !== undefined)
     throw new UnclearName(
       `The consumer ${name} has lost its rule or subscriber, and may be another outbox's. If you mean it, use --consumer-stack ${shellWord(route.presumedInStack)}`,

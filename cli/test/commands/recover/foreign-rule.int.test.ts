@@ -48,3 +48,14 @@ it.each([
     out: expect.stringContaining('1 event sent, 1 record deleted, 0 kept'),
   })
 })
+
+it("recover chooses the outbox's consumer, and not the one with that name in the outbox's stack", async () => {
+  const QueueUrl = cloud.physicalId('Depot/Audit/UndeliveredQueue')
+  await queues.send(new SendMessageCommand({ QueueUrl, MessageBody: '{}' }))
+  await signIn(cloud)
+  const place = `--stack Shop --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
+  expect(await runCli(`recover Audit --dry-run --json ${place}`.split(' '))).toMatchObject({
+    code: 0,
+    out: expect.stringMatching(/"records": ?1/),
+  })
+})

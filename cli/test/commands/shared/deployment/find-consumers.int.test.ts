@@ -57,7 +57,10 @@ const setup = await setUpCliCloud({ monitoring: false }, (shop, outbox) => {
       scope: stack,
     })
   const pay = new Stack(shop.node.root, 'Pay')
-  add(new TransactionalOutbox(pay, 'Outbox', { source: 'pay', monitoring: false }), 'OfPay', shop)
+  const payments = new TransactionalOutbox(pay, 'Outbox', { source: 'pay', monitoring: false })
+  add(payments, 'OfPay', shop)
+  // It has the name of one of the shop's consumers, which is in another stack.
+  add(payments, 'Far', shop)
   const grant = (id: string, method: 'grantOperate' | 'grantReplay' | 'grantPause' | 'grantErase') => {
     const role = addFunction(roles, id)
     outbox[method === 'grantErase' ? method : 'grantOperate'](role)
@@ -152,7 +155,7 @@ it('replays with a role that may not read the bus', async () => {
 })
 
 it("does not take another outbox's consumer, or one outside the named stack", async () => {
-  for (const to of ['Foreign', 'ForeignCut', 'Far --consumer-stack Shop']) {
+  for (const to of ['Foreign', 'ForeignCut', 'Shared --consumer-stack Shop']) {
     expect((await run('Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(1)
     expect((await run('Pauser', `pause --dry-run --consumer ${to}`)).code).toBe(1)
   }
@@ -163,7 +166,7 @@ it("does not take another outbox's consumer, or one outside the named stack", as
   ])
 })
 
-it("does not drop for another outbox's consumer in this stack, but can replay to it", async () => {
+it("does not drop for another outbox's consumer in this stack, or replay to it, unless its stack is named", async () => {
   const MessageBody = JSON.stringify(eventBridgeEvent(event, { source: 'pay' }))
   await queues.send(
     new SendMessageCommand({ QueueUrl: cloud.physicalId('Shop/OfPay/DeadLetterQueue'), MessageBody }),
@@ -173,7 +176,18 @@ it("does not drop for another outbox's consumer in this stack, but can replay to
     error: expect.stringContaining('--consumer-stack'),
   })
   expect((await run('admin', 'drop --consumer OfPay --consumer-stack Shop --all --yes')).code).toBe(0)
-  expect((await run('admin', `replay --aggregate ${AGGREGATE} --dry-run --to OfPay`)).code).toBe(0)
+  const replay = `replay --aggregate ${AGGREGATE} --dry-run --to OfPay`
+  expect(await run('admin', replay)).toMatchObject({
+    code: 1,
+    error: expect.stringMatching(/the publisher's stack as --stack.*use --consumer-stack Shop/),
+  })
+  expect((await run('admin', `${replay} --consumer-stack Shop`)).code).toBe(0)
+})
+
+it("replays to the outbox's consumer, and not to another outbox's with that name in this stack", async () => {
+  const replay = `replay --aggregate ${AGGREGATE} --to Far --yes`
+  expect((await run('admin', replay)).json).toMatchObject({ to: 'Far', sent: 1 })
+  expect((await run('admin', `${replay} --consumer-stack Shop`)).json).toMatchObject({ to: 'Shop/Far' })
 })
 
 it('does not guess between two consumers with one name, or between the outboxes of a stack', async () => {
@@ -183,7 +197,8 @@ it('does not guess between two consumers with one name, or between the outboxes 
     ['OfLoans', 1],
     ['Twin --consumer-stack Twins', 0],
   ])
-    expect((await ofCards(`pause --dry-run --consumer ${name}`)).code).toBe(code)
+    for (const words of ['pause --dry-run --consumer', `replay --aggregate ${AGGREGATE} --dry-run --to`])
+      expect((await ofCards(`${words} ${name}`)).code, `${words} ${name}`).toBe(code)
   expect(namesOf((await ofCards('status')).json.consumers)).toEqual(['Twin', 'Twin'])
 })
 
