@@ -66,10 +66,17 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
     killedBy: 'cli/test/commands/recover/move-letters.unit.test.ts',
   },
   {
-    without: 'leaving a letter that died during a drop',
+    without: "asking the inbox for an outside effect's old try",
+    file: 'cli/commands/shared/outcomes/old-tries.ts',
+    text: "effects !== 'outside'",
+    instead: 'true',
+    killedBy: 'cli/test/commands/replay/forgotten-keys.unit.test.ts',
+  },
+  {
+    without: 'leaving a letter that the plan of a drop did not show',
     file: 'cli/commands/drop/drop-letters.ts',
-    text: 'Date.parse(sentAt) > lookedAt',
-    instead: 'false',
+    text: 'ids.has(shown.messageId)',
+    instead: 'true',
     killedBy: 'cli/test/commands/drop/drop-letters.unit.test.ts',
   },
   {

@@ -21,7 +21,7 @@ import { dueTime } from '../shared/events/due-time.js'
 import { ageText } from '../text.js'
 import type { PlannedReplay } from './results.js'
 
-interface Replay extends Pick<PlannedReplay, 'plan' | 'consumer' | 'found' | 'before'> {
+export interface Replay extends Pick<PlannedReplay, 'plan' | 'consumer' | 'found' | 'before'> {
   /** The replay's source, which may leave out the events that occurred from this time on. */
   readonly sourceUntil: (time: string) => ReplaySource | undefined
 }
@@ -44,10 +44,16 @@ export async function describeForgottenEvents(
     : undefined
 }
 
-/** A resumed replay looks only at what is left. EventBridge does not say what its archive has. */
-async function hasEventBefore({ plan, sourceUntil, before }: Replay, time: number): Promise<boolean> {
+/** It may have later events too. Undefined for EventBridge, which does not say what its archive has. */
+export function sourceBefore({ plan, sourceUntil }: Replay, time: number): ReplaySource | undefined {
   const until = Math.min(time, Date.parse(plan.filters.until ?? '') || time)
-  const source = sourceUntil(new Date(until).toISOString())
+  return sourceUntil(new Date(until).toISOString())
+}
+
+/** A resumed replay looks only at what is left. */
+async function hasEventBefore(replay: Replay, time: number): Promise<boolean> {
+  const { plan, before } = replay
+  const source = sourceBefore(replay, time)
   if (source === undefined) return true
   for await (const item of source.read(before?.progress.position)) {
     if (item.kind !== 'event' || !matchesFilters(item.event, plan.filters)) continue
@@ -91,7 +97,7 @@ interface Receiver extends ConsumerRoute {
 }
 
 /** Without `replays: true`, a consumer's rule asks for an event that has no `replay-name`. */
-function getsReplay({ queueArn, patterns }: Receiver, queue: ConsumerQueue | undefined): boolean {
+export function getsReplay({ queueArn, patterns }: ConsumerRoute, queue?: ConsumerQueue): boolean {
   if (queue !== undefined) return isSameQueue(queueArn, queue.queueUrl)
   return patterns.some((pattern) => !JSON.stringify(pattern ?? {}).includes('"replay-name"'))
 }

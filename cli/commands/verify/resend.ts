@@ -19,12 +19,17 @@ import type { SourceItem } from '../../replay/source.js'
 import { queueTarget } from '../../replay/targets.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
+import { aggregateWord, inlineCommand } from '../printed-command.js'
 import { requireResource } from '../shared/aws/find-outbox.js'
 import { getItems } from '../shared/aws/get-items.js'
 import { describeQueue } from '../shared/deployment/consumer-queue.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
+import { findOldTries } from '../shared/outcomes/old-tries.js'
+import { plural, shellWord } from '../text.js'
 import { describeFailure } from './checked-consumers.js'
+import type { CheckedEvent } from './checked-event.js'
 import { BATCH_SIZE } from './consumer-reconciler.js'
+import { nameConsumer } from './consumer-result.js'
 import { ConsumerSnapshot } from './consumer-snapshot.js'
 import { warnOfDeadLetterReaders } from './dead-letter-readers.js'
 import type { VerifyContext } from './options.js'
@@ -60,8 +65,15 @@ export function resend(context: VerifyContext): Operation<ResendPlan, Resent[]> 
     select: async (feedback) => {
       const findings = await verify(context).select(feedback)
       const warnings: string[] = []
-      for (const { consumer } of findings.missed)
+      for (const { consumer, missing } of findings.missed) {
         warnings.push(...(await warnOfDeadLetterReaders(context, consumer)))
+        const eventIds = missing.map(({ event }) => event.eventId)
+        const { length } = await findOldTries(context.clients, consumer, eventIds, context.clock.now())
+        if (length > 0)
+          warnings.push(
+            `${consumer.name} will not get ${plural(length, 'event')} that it first tried over a day ago, because the effect could repeat.`,
+          )
+      }
       return { ...findings, warnings }
     },
     apply: async ({ verification, missed }, feedback) => {
@@ -163,7 +175,7 @@ class Resend {
 
   /** The user may have thought about the plan for a while. So each event is classified again, and its row is read last. */
   async *#readStillMissing(): AsyncGenerator<SourceItem, void, undefined> {
-    const { clients, outbox } = this.#context
+    const { clients, outbox, clock } = this.#context
     const snapshot = new ConsumerSnapshot(this.#context, this.#missed, () =>
       readOrScanRecords(clients, outbox),
     )
@@ -175,17 +187,29 @@ class Resend {
         outbox,
         keys.map((key) => keyAttributes(key, outbox.keys)),
       )
+      const eventIds = classified.map(({ event }) => event.eventId)
+      const oldTries = await findOldTries(clients, this.#missed.consumer, eventIds, clock.now())
       for (const [at, { event, record, verdict }] of classified.entries()) {
         // Leaving out an event that may still be missing would be a false success, and could break the order.
         if (verdict.kind === 'unknown' && record.kind === 'absent')
           throw new CliError(
             `cannot tell any more whether ${event.eventId} is missing: ${describeReason(verdict.reason)}`,
           )
-        if (verdict.kind === 'outstanding' && keys[at] && rows[at])
-          yield rowItem(keys[at], rows[at], event.eventId)
-        else this.#leftOut += 1
+        if (verdict.kind !== 'outstanding' || !keys[at] || !rows[at]) this.#leftOut += 1
+        else if (oldTries.includes(event.eventId)) yield this.#refuseOldTry(event)
+        else yield rowItem(keys[at], rows[at], event.eventId)
       }
     }
+  }
+
+  /** The run reports a `malformed` item as failed, and goes on. */
+  #refuseOldTry(event: CheckedEvent): SourceItem {
+    const { eventId } = event
+    const replay = `replay --to ${nameConsumer(this.#missed)} --aggregate ${aggregateWord(event)} --event ${shellWord(eventId)} --include-old`
+    const reason =
+      'its first try is over a day old, so the provider may have forgotten its idempotency key. ' +
+      `Ask the provider if that try succeeded. If so, drop the event. If not, run ${inlineCommand(replay)}`
+    return { kind: 'malformed', place: eventId, reason, position: eventId }
   }
 
   async #save(change: Partial<ReplayRecord>): Promise<void> {

@@ -1,5 +1,5 @@
 import { type Message, SendMessageCommand } from '@aws-sdk/client-sqs'
-import { QueryCommand } from '@aws-sdk/lib-dynamodb'
+import { BatchGetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
 import { thingHappened } from '../../../../test/support/events.js'
 import { START } from '../../../../test/support/fake-clock.js'
@@ -345,6 +345,30 @@ describe('an outside effect whose provider may have forgotten its key', () => {
       out: expect.stringContaining('its retry came too late'),
     })
     expect(sent).toEqual([])
+  })
+
+  it("is skipped if only the inbox knows that first try, because the letter is a replay's", async () => {
+    const letters = ['a1', 'b1'].map((id) => firstTried(id, 0.2 * DAY))
+    const inbox = {
+      tableName: 'inbox',
+      keys: { partitionKey: 'pk' },
+      ttlAttribute: 'ttl',
+      ttlSeconds: 35 * 86_400,
+    }
+    const { redrive, sent, table } = setUpDeadLetters(letters, [], { effects: 'outside', inbox })
+    const record = (id: string, age: number) => ({
+      pk: `INBOX#Mail#outside#${id}`,
+      obInboxStatus: 'INPROGRESS',
+      obFirstTriedAt: START - age,
+    })
+    table
+      .on(BatchGetCommand)
+      .resolves({ Responses: { inbox: [record('a1', 1.1 * DAY), record('b1', 0.2 * DAY)] } })
+    expect(await redrive()).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('skipped  a1  its first try is over a day old'),
+    })
+    expect(sent).toEqual(['b1'])
   })
 
   it('gets a question of its own, which says why', async () => {

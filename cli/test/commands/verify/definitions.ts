@@ -7,6 +7,8 @@ const schema = z.object({
   isBad: z.boolean().optional(),
   isBadUntil: z.number().optional(),
   failsUntil: z.number().optional(),
+  /** Until this time, an outside effect happens, and its handler then fails. */
+  losesAnswerUntil: z.number().optional(),
 })
 
 export type Data = z.infer<typeof schema>

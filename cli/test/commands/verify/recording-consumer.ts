@@ -26,7 +26,13 @@ function inTransaction(event: Event, tx: Transaction): void {
 }
 
 const outside = (event: Event) => documents.send(new UpdateCommand(effectOf(event)))
-const handle = (declared.effects ?? 'transaction') === 'transaction' ? inTransaction : outside
+
+async function callProvider(event: Event): Promise<void> {
+  await outside(event)
+  if (Date.now() < (event.data.losesAnswerUntil ?? 0)) throw new Error('no answer')
+}
+
+const handle = (declared.effects ?? 'transaction') === 'transaction' ? inTransaction : callProvider
 
 const consumer = createConsumer(
   definitionOf(declared),

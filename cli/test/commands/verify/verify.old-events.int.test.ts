@@ -1,17 +1,20 @@
 // Events that are older than a queue's messages, an inbox's records or the table's rows. The tests share one history.
 
 import { Duration } from 'aws-cdk-lib'
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { runInShop } from '../../../../test/support/cli/run-cli.js'
 import { signIn } from '../set-up.js'
 import { skipWaits } from '../skip-waits.js'
 import { order, setUp } from './set-up.js'
 
-const { cloud, cli, must, publish, effects } = await setUp({ sweeper: { interval: Duration.hours(1) } }, [
-  { name: 'Mail', types: ['Placed'], effects: 'outside' },
-  { name: 'Brief', types: ['Paid'], effects: 'outside', inboxDays: 28 },
-  { name: 'Wrapped', types: ['Moved'], keeps: 'kept' },
-])
+const { cloud, cli, must, publish, purge, effects } = await setUp(
+  { sweeper: { interval: Duration.hours(1) } },
+  [
+    { name: 'Mail', types: ['Placed'], effects: 'outside' },
+    { name: 'Brief', types: ['Paid'], effects: 'outside', inboxDays: 28 },
+    { name: 'Wrapped', types: ['Moved'], keeps: 'kept' },
+  ],
+)
 
 const ON_CALL = { role: 'Shop/OnCall' }
 
@@ -107,4 +110,47 @@ it('`verify` and `replay` do what they can, and then fail, if events of their ra
   })
   expect(await run('replay --from rows --since 60d --dry-run')).toMatchObject(failure)
   expect(await run('verify')).toMatchObject({ code: 0 })
+})
+
+describe('an outside effect whose try has failed, and whose message was lost', () => {
+  async function loseAnswer(aggregateId: string): Promise<string> {
+    const event = order('Placed', aggregateId, 1, { losesAnswerUntil: cloud.clock.now() + 60_000 })
+    await publish(event)
+    await purge('Shop/Outbox/Mail')
+    return event.eventId
+  }
+
+  it('is replayed without a question on its first day', async () => {
+    await loseAnswer('young')
+    await cloud.clock.skip('23h')
+    expect(await run('replay --aggregate Order/young --to Mail --yes')).toMatchObject({ code: 0 })
+    expect(await effects('Mail', 'young')).toEqual([1, 1])
+  })
+
+  it('is sent after a day only with --include-old, while an event that was never tried is resent', async () => {
+    const eventId = await loseAnswer('tried')
+    await must('pause', '--consumer', 'Mail')
+    await publish(order('Placed', 'untried', 1))
+    await cloud.clock.advance('2m')
+    await purge('Shop/Outbox/Mail')
+    await must('resume', '--consumer', 'Mail')
+    await cloud.clock.skip('25h')
+
+    expect(await run('replay --aggregate Order/tried --to Mail --yes')).toMatchObject({
+      code: 1,
+      error: expect.stringContaining(`Mail first tried ${eventId} over a day ago`),
+    })
+    expect(await run('replay --aggregate Order/tried --to Mail --subscribed --yes')).toMatchObject({
+      out: expect.stringContaining('1 perhaps handled'),
+    })
+    // Mail takes no replays from the bus.
+    expect(await run('replay --aggregate Order/tried --yes')).toMatchObject({ code: 0 })
+    const resent = await run('verify --resend --consumer Mail --since 3d --yes')
+    expect(resent).toMatchObject({ code: 1, error: expect.stringContaining('Mail will not get 1 event') })
+    expect([await effects('Mail', 'tried'), await effects('Mail', 'untried')]).toEqual([[1], [1]])
+
+    const [, command] = /`outbox (replay --to Mail .* --include-old)/.exec(resent.error) ?? []
+    expect(await run(`${command} --yes`)).toMatchObject({ code: 0 })
+    expect(await effects('Mail', 'tried')).toEqual([1, 1])
+  })
 })

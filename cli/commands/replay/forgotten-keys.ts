@@ -1,0 +1,92 @@
+// A provider may have forgotten the idempotency key of an event that a consumer tried over a day ago, as `old-tries.ts`
+// explains. A replay of such an event needs `--include-old`. With `--subscribed`, the event is left out instead.
+
+import { isNotFound } from '../../../lib/errors.js'
+import { BATCH_GET_MAX_KEYS } from '../../../lib/limits.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
+import { matchesFilters } from '../../replay/filters.js'
+import type { ReplaySource } from '../../replay/source.js'
+import { ignoreDenials } from '../denied-reads.js'
+import { CliError, isDenied } from '../errors.js'
+import { type Consumer, type ConsumerAddress, explainReadError } from '../shared/deployment/consumer.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from '../shared/deployment/routes.js'
+import { findOldTries, keysKnownSince } from '../shared/outcomes/old-tries.js'
+import { getsReplay, type Replay, sourceBefore } from './forgotten-events.js'
+
+const RISK = 'The provider may have forgotten the idempotency key, so the effect could happen again'
+const MAX_NAMED = 5
+
+/**
+ * Undefined if no outside effect of the replay has an old, unfinished try.
+ *
+ * @param to the consumer, unless the replay goes to the bus
+ * @throws what the source throws, the SDK's error
+ */
+export async function describeForgottenKeys(
+  deployment: Deployment,
+  replay: Replay,
+  to: ConsumerAddress | undefined,
+  now: number,
+): Promise<string | undefined> {
+  const { plan, found, before } = replay
+  if (plan.subscribed || before?.isStarted) return undefined
+  if ((Date.parse(found.oldest ?? '') || 0) >= keysKnownSince(now)) return undefined
+  for (const consumer of await ignoreDenials(() => findOutsideReceivers(deployment, to))) {
+    const why = await describeOldTries(deployment, consumer, replay, now)
+    if (why !== undefined) return `${why}. ${RISK}. A real run needs --include-old`
+  }
+  return undefined
+}
+
+async function describeOldTries(
+  { clients }: Deployment,
+  consumer: Consumer,
+  replay: Replay,
+  now: number,
+): Promise<string | undefined> {
+  const mayHaveTried = `${consumer.name} may have tried an event's outside effect over a day ago`
+  const source = sourceBefore(replay, keysKnownSince(now))
+  if (source === undefined) return `${mayHaveTried}, and EventBridge does not say which events it sends`
+  const tried: string[] = []
+  for await (const eventIds of readEventIds(source, replay))
+    try {
+      tried.push(...(await findOldTries(clients, consumer, eventIds, now)))
+    } catch (error) {
+      if (!isDenied(error)) throw error
+      return `${mayHaveTried}, and its inbox cannot be read: ${explainReadError(error, {})}`
+    }
+  if (tried.length === 0) return undefined
+  const more = tried.length > MAX_NAMED ? ` and ${tried.length - MAX_NAMED} more` : ''
+  return `${consumer.name} first tried ${tried.slice(0, MAX_NAMED).join(', ')}${more} over a day ago, and has not finished`
+}
+
+/** The events that the replay has yet to send, in batches. */
+async function* readEventIds(source: ReplaySource, { plan, before }: Replay): AsyncGenerator<string[]> {
+  const batch: string[] = []
+  for await (const item of source.read(before?.progress.position)) {
+    if (item.kind !== 'event' || !matchesFilters(item.event, plan.filters)) continue
+    if (batch.push(item.event.eventId) === BATCH_GET_MAX_KEYS) yield batch.splice(0)
+  }
+  if (batch.length > 0) yield batch
+}
+
+/** A role that may replay need not be able to read the bus or its consumers, and a consumer can be broken. */
+async function findOutsideReceivers(
+  deployment: Deployment,
+  to: ConsumerAddress | undefined,
+): Promise<Consumer[]> {
+  const skipIfLasting = (error: unknown): undefined => {
+    if (!isDenied(error) && !isNotFound(error) && !(error instanceof CliError)) throw error
+  }
+  const receivers: readonly ConsumerAddress[] | undefined =
+    to === undefined
+      ? (await findSubscribedRoutes(deployment).catch(skipIfLasting))?.routes.filter((one) => getsReplay(one))
+      : [to]
+  const consumers = await mapConcurrently(
+    receivers ?? [],
+    (address) => deployment.consumer(address).catch(skipIfLasting),
+    { concurrency: CONCURRENT_CONSUMERS },
+  )
+  return consumers.flatMap((consumer) => (consumer?.effects === 'outside' ? consumer : []))
+}
