@@ -2,6 +2,7 @@
 // Node reports each HTTP call. A call belongs to the run in whose asynchronous context it starts.
 
 import { type Effect, findEffect, hasKey, isFailure, isSameTable, nameTableCall } from './effects.js'
+import { followFailedMessages } from './failed-messages.js'
 import { type OnEnd, watchHttpCalls, watchResponses } from './http-calls.js'
 import { followRuns, type Run } from './outbox-runs.js'
 import { findItemReads, findReadBack, type ItemRead } from './read-backs.js'
@@ -23,6 +24,8 @@ type MistakeCode =
   | 'OUTBOX_UNGUARDED_READ'
   // In the local cloud, a transaction wrote an item, and then read it with its own client.
   | 'HINT_READ_AFTER_WRITE'
+  // In the local cloud, a consumer's wrapper did not pass on which messages had failed, so they were deleted.
+  | 'OUTBOX_DROPPED_FAILURES'
   // With `--check-calls`, a server responded from inside a transaction that has writes or events.
   | 'OUTBOX_EARLY_RESPONSE'
 
@@ -46,6 +49,9 @@ const ADVICE: Readonly<Record<MistakeCode, string>> = {
   HINT_READ_AFTER_WRITE:
     'for an item that its open transaction has written. Nothing is saved before the commit, so it got the old state. ' +
     'Use the object that you wrote. If you want the old state, read it before the write',
+  OUTBOX_DROPPED_FAILURES:
+    'that does not list the messages that have failed in its consumer. Lambda deletes those, so their events are lost. ' +
+    "Let the wrapper return the result of `createConsumer`'s function, and catch no error",
   OUTBOX_EARLY_RESPONSE:
     'from inside a transaction, without waiting for the commit, which can still fail. Respond after `transact` or the ' +
     'outermost `run` has returned. With Express, call `run` in the route, and not in a middleware',
@@ -58,6 +64,8 @@ interface StartedEffect extends Effect {
 
 type HandlerRun = Run<'handler', StartedEffect>
 type TransactionRun = Run<'transaction', ItemRead>
+/** Gets a text that follows the name of the function or the server. */
+type Warn = (text: string, code: string) => void
 type Report = (code: MistakeCode, call: string) => void
 
 /**
@@ -65,16 +73,9 @@ type Report = (code: MistakeCode, call: string) => void
  *
  * @param host only a server's responses are checked. A function's response leaves when its handler returns, so the
  * handler may rightly put a whole web framework into one transaction.
- * @param warn gets a text that follows the name of the function or the server
  */
-export function warnOfMistakes(
-  host: 'function' | 'server',
-  warn: (text: string, code: string) => void,
-): void {
-  const nodeOptions = process.env['NODE_OPTIONS'] ?? ''
-  const report: Report = (code, call) => {
-    if (!isDisabled(code, nodeOptions)) warn(`sent ${call} ${ADVICE[code]}`, code)
-  }
+export function warnOfMistakes(host: 'function' | 'server', warn: Warn): void {
+  const report = createReport(warn)
   const responded = new WeakMap<TransactionRun, string>()
   const currentTransaction = followRuns('transaction', (run: TransactionRun) => {
     checkReads(run, report)
@@ -103,6 +104,25 @@ export function warnOfMistakes(
     if (handler?.state === 'running' && call.method === 'GET') return noteLookUp(handler, call.host)
     return handler && effect && noteEffect(handler, effect, report)
   })
+}
+
+/** Call the result at the start of each invocation. It returns the check of that invocation's response. */
+export function warnOfDroppedFailures(warn: Warn): (event: string) => (response: string) => void {
+  const report = createReport(warn)
+  const failures = followFailedMessages()
+  return (event) => {
+    failures.reset()
+    return (response) => {
+      if (failures.areDropped(event, response)) report('OUTBOX_DROPPED_FAILURES', 'a response')
+    }
+  }
+}
+
+function createReport(warn: Warn): Report {
+  const nodeOptions = process.env['NODE_OPTIONS'] ?? ''
+  return (code, call) => {
+    if (!isDisabled(code, nodeOptions)) warn(`sent ${call} ${ADVICE[code]}`, code)
+  }
 }
 
 /** Whether these options of Node have a `--disable-warning` for the code, or for its type. */
