@@ -115,7 +115,7 @@ describe('`create`', () => {
       'an unknown member',
       { agregateVersion: 3 },
       'agregateVersion',
-      'be one of the members aggregateId, aggregateVersion, availableAt, causationId, cause, context, correlationId, data, traceparent, got `agregateVersion` (string)',
+      'be one of the members aggregateId, aggregateVersion, availableAt, causationId, cause, context, correlationId, data, traceparent, got an unknown member',
     ],
     ['no aggregate id', { aggregateId: undefined }, 'aggregateId', `${notEmpty}, got \`undefined\``],
     ['an empty aggregate id', { aggregateId: '' }, 'aggregateId', `${notEmpty}, got \`\` (string)`],
@@ -148,7 +148,7 @@ describe('`create`', () => {
       'an invalid date',
       { availableAt: new Date('never') },
       'availableAt',
-      'be a valid Date of the years 0 to 9999, got a value of type Date',
+      'be a valid Date of the years 0 to 9999, got an invalid Date',
     ],
     // Its ISO text starts with a sign, so the index would sort it before all other dates.
     [

@@ -183,6 +183,11 @@ describe('publishing an event', () => {
     })
     expect(requests()).toEqual([])
   })
+
+  it('says to spread an array of events', async () => {
+    const write = setUpOutbox().outbox.transact((tx) => tx.publish([] as never))
+    await expect(write).rejects.toThrow('got an array. Spread it: `tx.publish(...events)`')
+  })
 })
 
 it.each<[string, (number | undefined)[], string[]]>([

@@ -95,7 +95,7 @@ function findingLines(findings: Reported, repair: readonly string[] = []): strin
       consumers.flatMap(formerLines),
     ),
     section(
-      'No consumer handles these events. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type, a wrong source or an outdated filter:',
+      'No consumer handles these events. That is fine if a plain rule or an audit log takes them. Otherwise look for a renamed type, a wrong source, an outdated filter, or a consumer that was rolled back:',
       types,
     ),
     section(
