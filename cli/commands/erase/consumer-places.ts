@@ -54,6 +54,8 @@ export async function searchConsumers(
 /** A rule or subscriber that could not be read may take only unlisted sources, so those sources' events stay. */
 function reportUnknownConsumers(erasure: Erasure, { errors, listed }: ConsumersToSearch): LettersFinding[] {
   if (errors.length + listed.unread.length === 0) return []
-  const finding = keepUnlistedEvents(erasure, reportUnread(erasure, 'consumers', errors))
+  // If the consumers could not even be listed, there may be one with any pattern.
+  const patterns = errors.length > 0 ? [undefined] : []
+  const finding = keepUnlistedEvents(erasure, reportUnread(erasure, 'consumers', errors, patterns))
   return finding.gaps.length > 0 ? [finding] : []
 }

@@ -3,11 +3,10 @@
 import { REPLAY_PREFIX } from '../../../lib/store/layout.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { parseReplayRecords } from '../../replay/replay-records.js'
-import { goOnIfDenied } from '../denied-reads.js'
-import { deniedAction } from '../errors.js'
+import { CliError, deniedAction } from '../errors.js'
 import { readPartition } from '../shared/aws/read-partition.js'
 import { readQueueCutoff } from '../shared/consumers/queue-cutoff.js'
-import { type Consumer, stopIfNoDefinition } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError, stopIfNoDefinition } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import {
@@ -141,7 +140,10 @@ async function readGroup(
       const subscription = async (): Promise<Subscription | undefined> =>
         (await deployed())?.subscriptions.find(({ queueArn }) => queueArn === route.queueArn)
       const cutoff = (): Promise<number | undefined> =>
-        readCutoff(context, deployment, route, consumer).catch(goOnIfDenied)
+        readCutoff(context, deployment, route, consumer).catch((error: unknown) => {
+          // A consumer's grants don't cover the metrics and the records of replays.
+          throw new CliError(explainReadError(error, context.options, 'outbox.grantOperate'))
+        })
       targets.push({ ...route, name: consumer.name, consumer, subscription, cutoff })
     } catch (error) {
       stopIfNoDefinition(error)

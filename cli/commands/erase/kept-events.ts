@@ -2,6 +2,7 @@
 // that leads the next run to an event's other copies. An event stays if erasing it would hide such a copy:
 //
 // 1. It may still reach a consumer's handler (`queue-place.ts`). Its dead letter stays too, if it gets one meanwhile.
+//    An event that is meant for a consumer that could not be read stays as well (`letters-place.ts`).
 // 2. It has an unlisted source, and a place that may hold such events was not reached. That is a consumer that could not be
 //    read (`consumer-places.ts`), a leftover (`former-places.ts`), or a consumer whose letters this run failed to erase.
 // 3. It shows that `--archive-since` may have left out the aggregate's older events (`older-objects.ts`).

@@ -17,7 +17,7 @@ export function checkOlderObjects({ outbox, options, aggregate, published }: Era
   const finding = { ...emptyFinding(aggregate, place), isOnlyChecked: true }
   const sign = findSign([...published.values()].sort(compareTimes), since)
   if (sign === undefined) return [{ ...finding, gaps: [notChecked(place, '--archive-since left it out')] }]
-  const why = `${sign.why}, so older objects may have more. That event is kept. Run it again with an earlier --archive-since, or without that flag`
+  const why = `${sign.why}, so older objects may have more. That event is kept. Run it again without --archive-since. An earlier time also works, unless the first events were erased or have expired`
   return [{ ...finding, gaps: [notReached(why)], kept: [sign.event.eventId] }]
 }
 

@@ -47,7 +47,7 @@ export function keepUnlistedEvents<Found extends Finding>(erasure: Erasure, find
     notReached(`the events of ${source} are kept, because the next run needs them to find their consumers`),
   )
   const kept = events.filter(({ source = '' }) => sources.includes(source)).map(({ eventId }) => eventId)
-  return { ...finding, gaps: [...finding.gaps, ...gaps], kept }
+  return { ...finding, gaps: [...finding.gaps, ...gaps], kept: [...(finding.kept ?? []), ...kept] }
 }
 
 function createJudge(
