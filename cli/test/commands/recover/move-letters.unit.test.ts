@@ -6,6 +6,7 @@ import {
   ReceiveMessageCommand,
   SendMessageCommand,
 } from '@aws-sdk/client-sqs'
+import { BatchGetCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { eventBridgeEvent } from 'serverless-outbox/testing'
 import { expect, it, onTestFinished } from 'vitest'
@@ -28,6 +29,7 @@ const FIFO = {
 }
 
 interface Options extends Partial<LetterMove> {
+  readonly inboxRecords?: readonly object[]
   /** The number of the send that fails, from 1. */
   readonly failsAt?: number
   /** How many messages SQS moves to the former dead-letter queue instead of showing them. */
@@ -35,7 +37,10 @@ interface Options extends Partial<LetterMove> {
 }
 
 /** Empties a standard queue that shows the events in the given order, two at a time. */
-async function recover(events: readonly OutboxEvent[], { failsAt, usedUp = 0, ...move }: Options = {}) {
+async function recover(
+  events: readonly OutboxEvent[],
+  { failsAt, usedUp = 0, inboxRecords, ...move }: Options = {},
+) {
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)
   const unread: Message[] = events.map((event, place) => ({
@@ -67,6 +72,9 @@ async function recover(events: readonly OutboxEvent[], { failsAt, usedUp = 0, ..
         ? { RedrivePolicy: '{"deadLetterTargetArn":"arn:aws:sqs:us-east-1:1:dead"}' }
         : { ApproximateNumberOfMessages: String(unread.length === 0 ? usedUp : 0) },
   }))
+  mockClient(clients.documents)
+    .on(BatchGetCommand)
+    .resolves({ Responses: { inbox: inboxRecords } })
   const tally = new Tally()
   await moveFromQueue({
     clients,
@@ -155,4 +163,23 @@ it('sends an event that the inbox may have forgotten only on request', async () 
 it('reports messages that SQS moved to the former dead-letter queue while it read', async () => {
   const { left } = await recover(payments(1), { usedUp: 2 })
   expect(Object.entries(left)).toEqual([[expect.stringContaining('former dead-letter queue'), 2]])
+})
+
+it('leaves an outside effect of which only the inbox knows that it was tried over a day ago', async () => {
+  const [tried, untried] = [payment('41', 1), payment('42', 2)]
+  const inbox = {
+    tableName: 'inbox',
+    keys: { partitionKey: 'pk' },
+    ttlAttribute: 'ttl',
+    ttlSeconds: 35 * 86_400,
+  }
+  const { versions, left } = await recover([tried, untried], {
+    consumer: { ...FIFO, effects: 'outside', inbox },
+    inboxRecords: [
+      { pk: `INBOX#Books#outside#${tried.eventId}`, obInboxStatus: 'INPROGRESS', obFirstTriedAt: Date.now() },
+    ],
+    clock: new FakeClock(Date.now() + 2 * 86_400_000),
+  })
+  expect(versions).toEqual([2])
+  expect(Object.keys(left)).toEqual([expect.stringContaining('its first try is over a day old')])
 })
