@@ -140,6 +140,7 @@ it.each([
   ['was just redriven, so the count is still 0', { countedAfter: 60_000 }],
   ['has begun an outside effect', { effect: 'INPROGRESS' }],
   ['the position has not reached, even with --undelivered', { ...GO_AHEAD, reached: 1 }],
+  ['the position has not reached, however new the other messages are', { reached: 1, oldestMessageAge: 1 }],
   ['has begun an effect, even with --undelivered', { ...GO_AHEAD, hasHold: false, effect: 'INPROGRESS' }],
   ['an operator has skipped', { reached: 3, skippedFor: 'Mail' }],
   ['only another consumer has dropped', { droppedBy: 'Ledger' }],
