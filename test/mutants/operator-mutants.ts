@@ -67,7 +67,7 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   },
   {
     without: "asking the inbox for an outside effect's old try",
-    file: 'cli/commands/shared/outcomes/old-tries.ts',
+    file: 'cli/commands/shared/consumers/old-tries.ts',
     text: "effects !== 'outside'",
     instead: 'true',
     killedBy: 'cli/test/commands/replay/forgotten-keys.unit.test.ts',
