@@ -62,7 +62,7 @@ async function drain({ cloud, ledger }: OutageSetup, within: number): Promise<vo
   }
 }
 
-/** The cloud waits only a minute to become idle, and thousands of events keep it busy for longer. */
+/** The cloud waits only a minute to become idle. Thousands of events, or its scan for expired rows, can take longer. */
 async function retryUntilIdle(move: () => Promise<void>): Promise<void> {
   for (;;) {
     try {
@@ -80,13 +80,13 @@ async function writeDuringOutage(
 ): Promise<void> {
   const end = cloud.faults.outage('events', { kind })
   const begin = cloud.clock.now()
-  if (IS_LONG) await writer.keepWriting(rate, duration)
+  if (IS_LONG) await retryUntilIdle(() => writer.keepWriting(rate, begin + duration - cloud.clock.now()))
   else
     for (const at of [0, duration / 2, duration - burst]) {
       await advanceTo(cloud, begin + at)
       await writer.keepWriting(rate, burst)
     }
-  await advanceTo(cloud, begin + duration)
+  await retryUntilIdle(() => advanceTo(cloud, begin + duration))
   expect(watch.accepted).toEqual([])
   expect(ledger.arrivals()).toEqual([])
   end()
