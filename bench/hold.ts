@@ -60,7 +60,7 @@ async function synthesise(folder: string): Promise<string> {
   const app = new App({ outdir: join(folder, 'out'), context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Bench')
   const handler = new LambdaFunction(stack, 'Handler', {
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: Code.fromAsset(join(folder, 'code')),
     timeout: Duration.seconds(30),

@@ -88,7 +88,7 @@ function synth(outdir: string): { assembly: string; outboxName: string } {
   const outbox = new TransactionalOutbox(stack, 'Outbox', { source: SOURCE, archive: true, monitoring: {} })
   const code = Code.fromInline('exports.handler = async () => {}')
   const handler = new LambdaFunction(stack, 'Handler', {
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code,
   })

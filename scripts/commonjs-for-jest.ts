@@ -27,7 +27,7 @@ export async function buildForJest(root: string): Promise<readonly string[]> {
       !specifier.startsWith('.') && !isAbsolute(specifier) && !BUNDLED.includes(specifier),
     platform: 'node',
     // Jest has no `import.meta.resolve`. The code that calls it falls back to `require`.
-    transform: { target: 'node20', define: { 'import.meta.resolve': 'undefined' } },
+    transform: { target: 'node26', define: { 'import.meta.resolve': 'undefined' } },
     plugins: [keepModuleUrls(root), readDefaultExports],
     output: {
       dir: join(root, 'dist/jest'),

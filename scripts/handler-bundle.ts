@@ -23,7 +23,7 @@ export function handlerEntryPoints(root: string): ReadonlyMap<string, string> {
 const PLUGIN_NAMESPACE = 'required'
 
 /**
- * Turns the SDK's `import 'node:http'` into a `require`. An import reads every export, and on Node 24 the `WebSocket`
+ * Turns the SDK's `import 'node:http'` into a `require`. An import reads every export, and the `WebSocket`
  * export loads all of `fetch`'s code, which no function uses.
  */
 const requireHttp: Plugin = {
@@ -50,7 +50,7 @@ export async function handlerBundle(root: string, entryPoint: string): Promise<H
     platform: 'node',
     format: 'esm',
     // The local cloud runs the same bundle on the developer's Node, which may be as old as version 20.
-    target: 'node20',
+    target: 'node26',
     // The SDK is bundled, because the version in Lambda's runtime changes without notice.
     packages: 'bundle',
     mainFields: ['module', 'main'],

@@ -29,7 +29,8 @@ export async function joinModules(root: string, folder: string): Promise<void> {
     input: Object.fromEntries(ENTRIES.map((entry) => [entry, join(root, 'lib', `${entry}.ts`)])),
     external: (specifier) => !specifier.startsWith('.') && !isAbsolute(specifier),
     platform: 'node',
-    transform: { target: 'node20' },
+    // An app bundles the library into its functions, which may still run on Node 24.
+    transform: { target: 'node24' },
     output: { dir: folder, chunkFileNames: 'joined/[name].js', minifyInternalExports: false },
   })
 }

@@ -19,7 +19,7 @@ export async function serverChecksBundle(root: string): Promise<ServerChecksBund
     metafile: true,
     platform: 'node',
     format: 'cjs',
-    target: 'node20',
+    target: 'node26',
     logLevel: 'warning',
   })
   return { code: outputFiles.map(({ text }) => text).join(''), inputs: Object.keys(metafile.inputs) }

@@ -34,7 +34,6 @@ try {
 }
 
 goOffline()
-process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] = 'true'
 const base = await mkdtemp(join(tmpdir(), 'try-package-'))
 const trial: Trial = {
   folder: join(base, 'app'),

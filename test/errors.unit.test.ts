@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { OutOfTime, sanitise } from '../lib/errors.js'
 
@@ -20,8 +20,8 @@ describe('sanitise', () => {
     expect(sanitise('a\r\nb\tc\u0000d\ud800e\ufffef\uffffg\u2028h\u0085i\n')).toBe('a b c d e f g h i')
   })
 
-  it('returns at most 512 bytes of valid UTF-8', () => {
-    fc.assert(
+  it('returns at most 512 bytes of valid UTF-8', async () => {
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.string({ unit: 'binary', maxLength: 700 }),

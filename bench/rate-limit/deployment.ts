@@ -39,7 +39,7 @@ interface DeploymentProps {
 export function deployConsumer({ timeout, limit, ...sizes }: DeploymentProps): Deployment {
   const stack = new Stack()
   const handler = new LambdaFunction(stack, 'Handler', {
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: Code.fromInline('// The benchmark runs the consumer in its own process.'),
     timeout,

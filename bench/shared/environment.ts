@@ -44,7 +44,6 @@ export function functionVariables(
     // The engine keeps separate tables for each access key.
     AWS_ACCESS_KEY_ID: 'BENCH',
     AWS_SECRET_ACCESS_KEY: 'bench',
-    AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
     [ENVIRONMENT.name]: 'bench',
     [ENVIRONMENT.tableName]: tableName,
     [ENVIRONMENT.inboxTableName]: tableName,

@@ -63,7 +63,7 @@ export async function synthTimerApp(outdir: string, options: TimerAppOptions = {
   )
   for (const [place, outbox] of outboxes.entries()) {
     const handler = new LambdaFunction(stack, `${outbox.node.id}Handler`, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(codeFolder),
       memorySize: 512,

@@ -103,7 +103,7 @@ function appFunction(stack: Stack, id: string, code: Code): LambdaFunction {
   return new LambdaFunction(stack, id, {
     code,
     handler: 'index.handler',
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     architecture: Architecture.ARM_64,
     memorySize: 256,
     timeout: Duration.seconds(30),

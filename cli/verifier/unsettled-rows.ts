@@ -91,7 +91,7 @@ export class UnsettledRows {
     const createdAt = Math.min(...periods.map(({ from }) => from))
     this.#read.readUntil = Math.max(since, createdAt)
     const unindexedUntil = Math.max(...periods.filter(({ isIndexed }) => !isIndexed).map(({ to }) => to))
-    for (let length = FIRST_SLICE_MS; this.#read.readUntil < until; ) {
+    for (let length = FIRST_SLICE_MS; this.#read.readUntil < until;) {
       const from = this.#read.readUntil
       // A scan costs the same for any range.
       const needsScan = !isAllIndexed(periods, from, clock.now())

@@ -77,29 +77,13 @@ function traceModules(note: Note, traceFile: string): void {
   process.on('exit', () => {
     for (const path of Object.keys(modules.createRequire(traceFile).cache)) note({ kind: 'module', path })
   })
-  // `registerHooks` exists from Node 22.15 on, and replaces `register`.
-  const registerHooks: unknown = Reflect.get(modules, 'registerHooks')
-  if (typeof registerHooks === 'function') {
-    registerHooks({
-      resolve: (specifier: string, context: object, next: (...args: unknown[]) => { url: string }) => {
-        const resolved = next(specifier, context)
-        if (resolved.url.startsWith('file:')) note({ kind: 'module', path: fileURLToPath(resolved.url) })
-        return resolved
-      },
-    })
-    return
-  }
-  const hooks = `import { appendFileSync } from 'node:fs'
-    import { fileURLToPath } from 'node:url'
-    export async function resolve(specifier, context, next) {
-      const resolved = await next(specifier, context)
-      if (resolved.url.startsWith('file:')) {
-        const entry = { kind: 'module', path: fileURLToPath(resolved.url) }
-        appendFileSync(${JSON.stringify(traceFile)}, JSON.stringify(entry) + '\\n')
-      }
+  modules.registerHooks({
+    resolve: (specifier, context, next) => {
+      const resolved = next(specifier, context)
+      if (resolved.url.startsWith('file:')) note({ kind: 'module', path: fileURLToPath(resolved.url) })
       return resolved
-    }`
-  modules.register(`data:text/javascript,${encodeURIComponent(hooks)}`)
+    },
+  })
 }
 
 function traceBundling(note: Note, traceFile: string, markerFile: string): void {

@@ -78,7 +78,7 @@ export class ShopStack extends Stack {
   #function(id: string, file: string, environment: Record<string, string>): NodejsFunction {
     return new NodejsFunction(this, id, {
       entry: fileURLToPath(new URL(`src/${file}`, import.meta.url)),
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       memorySize: 256,
       timeout: Duration.seconds(10),
       environment,

@@ -52,6 +52,6 @@ export class NotesStack extends Stack {
       tsconfig: 'tsconfig.json',
     }
     const limits = { memorySize: 256, timeout: Duration.seconds(10) }
-    return new NodejsFunction(this, id, { entry, bundling, runtime: Runtime.NODEJS_24_X, ...limits })
+    return new NodejsFunction(this, id, { entry, bundling, runtime: Runtime.NODEJS_26_X, ...limits })
   }
 }

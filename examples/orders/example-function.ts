@@ -25,7 +25,7 @@ export function exampleFunction(
     entry: path(entry),
     environment,
     timeout,
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     architecture: Architecture.ARM_64,
     memorySize: 512,
     logGroup: new LogGroup(scope, `${id}Logs`, {
@@ -34,8 +34,6 @@ export function exampleFunction(
     }),
     bundling: {
       format: OutputFormat.ESM,
-      // The local cloud runs the same bundle on Node 20.
-      target: 'node20',
       mainFields: ['module', 'main'],
       minify: true,
       keepNames: true,

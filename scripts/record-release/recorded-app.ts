@@ -67,7 +67,7 @@ function addConsumers(stack: Stack, outbox: TransactionalOutbox): void {
 
 function handler(stack: Stack, id: string): LambdaFunction {
   return new LambdaFunction(stack, id, {
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: Code.fromInline('exports.handler = async () => {}'),
   })

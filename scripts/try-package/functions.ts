@@ -21,7 +21,7 @@ export async function bundleService(trial: Trial): Promise<string> {
     bundle: true,
     minify: true,
     platform: 'node',
-    target: 'node24',
+    target: 'node26',
     format: 'esm',
     mainFields: ['module', 'main'],
     outfile: 'service.mjs',

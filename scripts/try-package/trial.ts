@@ -3,7 +3,6 @@ import { copyFile, mkdir, writeFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { limitReleases } from './release-cutoff.js'
 
 /** The state that the steps share. */
 export interface Trial {
@@ -69,7 +68,6 @@ export async function runCommand(
       // Clears Node's settings, so that nothing from this repository leaks into the user's app.
       env: {
         ...process.env,
-        ...limitReleases(),
         NODE_PATH: '',
         NODE_OPTIONS: '',
         CDK_VALIDATION: 'false',

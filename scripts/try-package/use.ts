@@ -36,7 +36,7 @@ const FIND_SECOND_COPIES = `
   }`
 
 /**
- * Checks that CommonJS code can `require` the package, which Node can do since 20.19 and 22.12. Neither Node nor a
+ * Checks that CommonJS code can `require` the package. Neither Node nor a
  * bundler may load the CommonJS build, which is for Jest only.
  */
 export async function checkRequire({ folder }: Trial): Promise<string> {

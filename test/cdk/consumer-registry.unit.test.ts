@@ -17,7 +17,7 @@ function namedStacks(stacksIn: (app: App, shop: Stack) => Stack[], own = ''): st
   for (const [at, stack] of stacksIn(app, shop).entries()) {
     const code = Code.fromInline('exports.handler = async () => {}')
     const handler = new LambdaFunction(stack, `Handler${at}`, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code,
     })

@@ -139,8 +139,8 @@ it('warns about a log class that only the deployment knows, and not about the cl
 
 it.each([
   [Runtime.NODEJS_16_X, ['Both', 'Consumer', 'Writer']],
-  [Runtime.NODEJS_18_X, ['Both', 'Consumer', 'Writer']],
-  [Runtime.NODEJS_20_X, []],
+  [Runtime.NODEJS_22_X, ['Both', 'Consumer', 'Writer']],
+  [Runtime.NODEJS_24_X, []],
 ])('reports each writer and consumer once if the library fails on $name', (runtime, refused) => {
   const { stack, outbox } = setUpOutboxStack()
   const both = handlerFunction(stack, 'Both', { runtime })
@@ -150,7 +150,7 @@ it.each([
   outbox.grantReadWrite(handlerFunction(stack, 'Writer', { runtime }).addAlias('live'))
   const paths = synthErrorsOf(stack).flatMap(
     (text) =>
-      /'Shop\/(.+)' runs nodejs\d+\.x, where serverless-outbox fails.*NODEJS_24_X/.exec(text)?.[1] ?? [],
+      /'Shop\/(.+)' runs nodejs\d+\.x, where serverless-outbox fails.*NODEJS_26_X/.exec(text)?.[1] ?? [],
   )
   expect(paths.toSorted()).toEqual(refused)
 })

@@ -19,7 +19,7 @@ describe('the default redrive function', () => {
 
   it('runs on arm64 with 512 MiB for 60 s, and keeps INFO logs for 30 days', () => {
     expect(resource(template, FUNCTION, 'OutboxRedrive').Properties).toMatchObject({
-      Runtime: 'nodejs24.x',
+      Runtime: 'nodejs26.x',
       Architectures: ['arm64'],
       Handler: 'index.handler',
       MemorySize: 512,

@@ -30,7 +30,7 @@ const AGGREGATE = 'ORDER#1'
 describe('the default relay', () => {
   it('runs on arm64 with 512 MiB for 60 s, and keeps INFO logs for 30 days', () => {
     expect(resource(defaultTemplate, FUNCTION, 'OutboxRelay').Properties).toMatchObject({
-      Runtime: 'nodejs24.x',
+      Runtime: 'nodejs26.x',
       Architectures: ['arm64'],
       Handler: 'index.handler',
       MemorySize: 512,

@@ -99,7 +99,7 @@ describe('the function waits if the grantee is', () => {
       'a singleton',
       (stack) => {
         const code = Code.fromInline('exports.handler = async () => {}')
-        const props = { uuid: 'One', runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code }
+        const props = { uuid: 'One', runtime: Runtime.NODEJS_26_X, handler: 'index.handler', code }
         return new SingletonFunction(stack, 'Api', props)
       },
       'SingletonLambdaOne',

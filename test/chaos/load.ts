@@ -28,7 +28,7 @@ export class Load {
   /** Returns transactions that contain exactly this many events in total. */
   take(events: number): PlannedWrite[] {
     const writes: PlannedWrite[] = []
-    for (let left = events; left > 0; ) {
+    for (let left = events; left > 0;) {
       const write = this.#next(left)
       writes.push(write)
       left -= write.events

@@ -71,7 +71,7 @@ function synthesise(folder: string, names: readonly ConsumerName[], { compact, i
   for (const name of names) {
     const { stack, order, fifo } = { order: undefined, fifo: undefined, ...CONSUMERS[name] }
     const handler = new LambdaFunction(stacks[stack], `${name}Handler`, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(join(folder, 'code')),
       timeout: Duration.seconds(30),

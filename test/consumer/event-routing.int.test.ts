@@ -59,7 +59,7 @@ async function setUp(consumers: Readonly<Record<string, Consumer>>): Promise<Set
   const eventBus = new EventBus(stack, 'Bus', { eventBusName: 'company' })
   for (const [id, { allEventsOf, ...props }] of Object.entries(consumers)) {
     const handler = new LambdaFunction(stack, `${id}Handler`, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(code),
     })

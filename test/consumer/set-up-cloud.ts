@@ -28,7 +28,7 @@ export function historyFunction(stack: Stack, id: string, kind: ConsumerKind): L
     code: Code.fromAsset(folder),
     handler: 'index.handler',
     environment: { KIND: kind },
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     // The tests' waits count on the visibility timeout that follows from this.
     timeout: Duration.minutes(1),
   })

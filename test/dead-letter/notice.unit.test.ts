@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { jsonDepth, notice } from '../../lib/dead-letter/notice.js'
 import { makeDeath } from '../support/delivery/dead-letters.js'
@@ -82,7 +82,7 @@ describe('a dead-letter notice', () => {
     expect(JSON.parse(bodyOf({ obDetail: wide }))).toMatchObject({ event: { detail: wide } })
   })
 
-  it('stays below 1 MiB and contains only characters that SQS accepts, for any row', () => {
+  it('stays below 1 MiB and contains only characters that SQS accepts, for any row', async () => {
     const text = fc.oneof(
       fc.string({ unit: 'binary', maxLength: 50 }),
       fc.constantFrom('\u0000', '\u0001', '\ufffe', '\uffff', '\ud800', '\u{10ffff}', '"', '\\', 'é'),
@@ -92,7 +92,7 @@ describe('a dead-letter notice', () => {
       const one = Buffer.byteLength(unit)
       return one === 0 ? '' : unit.repeat(Math.floor(bytes / one))
     })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(
           fc.record({ obDetail: huge }),
@@ -135,9 +135,11 @@ describe('jsonDepth', () => {
     expect(jsonDepth(text)).toBe(depth)
   })
 
-  it('matches the depth of any parsed value', () => {
+  it('matches the depth of any parsed value', async () => {
     const depthOf = (value: unknown): number =>
       typeof value === 'object' && value !== null ? 1 + Math.max(0, ...Object.values(value).map(depthOf)) : 0
-    fc.assert(fc.property(fc.jsonValue(), (value) => jsonDepth(JSON.stringify(value)) === depthOf(value)))
+    await fc.assert(
+      fc.property(fc.jsonValue(), (value) => jsonDepth(JSON.stringify(value)) === depthOf(value)),
+    )
   })
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { notice } from '../../lib/dead-letter/notice.js'
 import { readRedriveMessage } from '../../lib/dead-letter/redrive-message.js'
@@ -143,8 +143,8 @@ describe('readRedriveMessage, with an invalid message', () => {
     })
   })
 
-  it('rejects random text and JSON without throwing', () => {
-    fc.assert(
+  it('rejects random text and JSON without throwing', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fc.string(), fc.json({ maxDepth: 3 })), (body) => {
         expect(readRedriveMessage(body, TABLE)).toMatchObject({ kind: 'unreadable' })
       }),

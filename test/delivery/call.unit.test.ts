@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { CALL_TIMEOUT, deliver } from '../support/delivery/deliver.js'
 import { outages, play } from '../support/delivery/outages.js'
@@ -198,7 +198,7 @@ const deliveries = fc.record({
 describe('sendCall, with random outages of two or more requests', () => {
   it('never blames a healthy event', async () => {
     await fc.assert(
-      fc.asyncProperty(deliveries, outages(14), async ({ aggregates, lasts, ...options }, responses) => {
+      fc.property(deliveries, outages(14), async ({ aggregates, lasts, ...options }, responses) => {
         const { kinds } = await deliver(makeRows(aggregates), { ...play(responses), lasts }, options)
 
         expect(Object.entries(kinds).filter(([, kind]) => kind !== 'published' && kind !== 'held')).toEqual(
@@ -211,7 +211,7 @@ describe('sendCall, with random outages of two or more requests', () => {
 
   it('publishes every event if the outages end in time', async () => {
     await fc.assert(
-      fc.asyncProperty(deliveries, outages(14), async ({ aggregates, strictOrder, followers }, responses) => {
+      fc.property(deliveries, outages(14), async ({ aggregates, strictOrder, followers }, responses) => {
         const options = { strictOrder, followers, retryFor: 600_000, sendFor: 600_000 }
         const { kinds } = await deliver(makeRows(aggregates), play(responses), options)
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { settlements } from '../../lib/delivery/next-step.js'
 import type { Outcome } from '../../lib/delivery/outcome.js'
@@ -240,8 +240,8 @@ describe('events of one aggregate that are handed over together', () => {
     expect(dueTimes(makeRows('abaab'))).toEqual([first, second, first + 1, first + 2, second + 1])
   })
 
-  it('become due in order for any mix of outcomes and earlier attempts', () => {
-    fc.assert(
+  it('become due in order for any mix of outcomes and earlier attempts', async () => {
+    await fc.assert(
       fc.property(
         fc.array(
           fc.record({

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { aggregateOfRow, type PendingRow } from '../../lib/delivery/pending-row.js'
 import { type CallLimits, type Lane, packLanes, takeCall } from '../../lib/delivery/sender.js'
@@ -54,8 +54,8 @@ function callsOf(lane: Lane, limits: CallLimits): PendingRow[][] {
 }
 
 describe.each([{ strictOrder: false }, { strictOrder: true }])('packing with %j', ({ strictOrder }) => {
-  it('puts every row into exactly one call, within the limits, and each aggregate in order in one lane', () => {
-    fc.assert(
+  it('puts every row into exactly one call, within the limits, and each aggregate in order in one lane', async () => {
+    await fc.assert(
       fc.property(batches, (batch) => {
         const { rows, lanes, limits } = pack(batch, strictOrder)
         const calls = lanes.flat()
@@ -87,8 +87,8 @@ describe.each([{ strictOrder: false }, { strictOrder: true }])('packing with %j'
 })
 
 describe('packing', () => {
-  it('gives an aggregate that needs several calls a separate lane', () => {
-    fc.assert(
+  it('gives an aggregate that needs several calls a separate lane', async () => {
+    await fc.assert(
       fc.property(batches, (batch) => {
         const { lanes } = pack(batch, false)
         for (const lane of lanes)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { aggregateOfRow } from '../../lib/delivery/pending-row.js'
 import type {
@@ -88,7 +88,7 @@ function rowsOf(aggregates: readonly string[], faults: readonly number[]) {
 describe('Sender, with random responses', () => {
   it('gives each row one outcome, and reports it as published exactly if it was accepted', async () => {
     await fc.assert(
-      fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
+      fc.property(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
         const rows = rowsOf(aggregates, faults)
         const run = await deliver(rows, { ...scripted(script), lasts }, { strictOrder, sendFor })
         expect(new Set(run.outcomes.keys())).toEqual(new Set(rows))
@@ -105,7 +105,7 @@ describe('Sender, with random responses', () => {
 
   it('finishes every call and health check before the deadline', async () => {
     await fc.assert(
-      fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
+      fc.property(runs, async ({ aggregates, faults, lasts, sendFor, strictOrder, ...script }) => {
         // This needs a single lane, because the fake clock adds up the time of concurrent calls. A `too-large` response
         // would create more lanes.
         const rows = rowsOf(aggregates, faults).slice(0, 10)
@@ -123,7 +123,7 @@ describe('Sender, with random responses', () => {
 
   it('holds every row and reports an outage while nothing is accepted', async () => {
     await fc.assert(
-      fc.asyncProperty(runs, async ({ aggregates, strictOrder, answers: list }) => {
+      fc.property(runs, async ({ aggregates, strictOrder, answers: list }) => {
         const rows = makeRows(aggregates)
         const failing = list.map((answer) =>
           'kind' in answer ? answer : answer.map((entry) => (entry === REFUSED ? REFUSED : INTERNAL)),
@@ -151,26 +151,23 @@ describe('Sender, with random responses', () => {
 
   it('keeps the order of each aggregate if calls only fail as a whole', async () => {
     await fc.assert(
-      fc.asyncProperty(
-        runs,
-        async ({ aggregates, answers: list, healthChecks, lasts, sendFor, strictOrder }) => {
-          const rows = makeRows(aggregates)
-          const whole = list.map((answer) => ('kind' in answer ? answer : UNAVAILABLE))
-          const run = await deliver(
-            rows,
-            { ...scripted({ answers: whole, healthChecks }), lasts },
-            { strictOrder, sendFor },
-          )
-          expectOrder(rows, run.destination.accepted)
-        },
-      ),
+      fc.property(runs, async ({ aggregates, answers: list, healthChecks, lasts, sendFor, strictOrder }) => {
+        const rows = makeRows(aggregates)
+        const whole = list.map((answer) => ('kind' in answer ? answer : UNAVAILABLE))
+        const run = await deliver(
+          rows,
+          { ...scripted({ answers: whole, healthChecks }), lasts },
+          { strictOrder, sendFor },
+        )
+        expectOrder(rows, run.destination.accepted)
+      }),
       { numRuns: 300 },
     )
   })
 
   it('keeps strict order even if calls fail in part, and skips only rejected events', async () => {
     await fc.assert(
-      fc.asyncProperty(runs, async ({ aggregates, faults, lasts, sendFor, ...script }) => {
+      fc.property(runs, async ({ aggregates, faults, lasts, sendFor, ...script }) => {
         const rows = rowsOf(aggregates, faults)
         const run = await deliver(rows, { ...scripted(script), lasts }, { strictOrder: true, sendFor })
         expectOrder(rows, run.destination.accepted)

@@ -55,7 +55,7 @@ describe.each([...handlerEntryPoints(ROOT)])('the bundle of the %s function', (n
     expect(external.filter((path) => !builtinModules.includes(path))).toEqual([])
   })
 
-  it("does not `import` node:http, which would load `fetch`'s code on Node 24", () => {
+  it("does not `import` node:http, which would load `fetch`'s code", () => {
     const imports = Object.values(bundle.metafile.outputs).flatMap((output) => output.imports)
     const kinds = imports.filter(({ path }) => /^(node:)?http$/.test(path)).map(({ kind }) => kind)
     expect(new Set(kinds)).toEqual(new Set(['require-call']))

@@ -1,6 +1,6 @@
 import { EventBridgeV2Client } from '@aws-sdk/client-eventbridgev2'
 import { cbor } from '@smithy/core/cbor'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
 import { CustomBusDestination } from '../../lib/destination/custom-bus-destination.js'
 import { safeId } from '../../lib/destination/custom-bus-ids.js'
@@ -79,9 +79,9 @@ it('sends the detail exactly as it was written', async () => {
   expect(requests).toMatchObject([{ Entries: [{ Detail: detail }] }])
 })
 
-it('gives every text an ID that SQS accepts, and different texts different IDs', () => {
+it('gives every text an ID that SQS accepts, and different texts different IDs', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.stringMatching(/^[a-z]{126,130}$/))
-  fc.assert(
+  await fc.assert(
     fc.property(text, text, (one, other) => {
       expect(safeId(one)).toMatch(/^[!-~]{1,128}$/)
       expect(safeId(one) === safeId(other)).toBe(one === other)

@@ -14,15 +14,6 @@ const NPM_REMARK = /^npm (notice run|warn Unknown \w+ config) .*\n/gm
 /** `npm ci` is not needed, because the dependencies are installed. The other commands need an AWS account. */
 const SKIPPED = /^npm ci$|^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
-/** A sentence that changes the commands below it for a reader on Node 20. */
-const ON_NODE_20 = /On Node 20\b.*, write `(.+?)` instead of `(.+?)`/
-
-/** Returns the commands as a reader on this Node would type them, after reading the text above them. */
-function forThisNode(code: string, before: string): string {
-  const [, written, shown] = ON_NODE_20.exec(before) ?? []
-  return written && shown && process.versions.node.startsWith('20.') ? code.replaceAll(shown, written) : code
-}
-
 /**
  * Follows a page as a new user would. It writes the page's files, runs its commands, and compares their output with the page.
  *
@@ -64,7 +55,7 @@ export async function followPage(path: string, folder: string): Promise<void> {
       try {
         if (/ctrl-C/i.test(before)) await first.interrupt()
         if (file !== undefined) await writeFile(join(first.folder, file), code)
-        else if (language === 'sh') await runBlock(forThisNode(code, before))
+        else if (language === 'sh') await runBlock(code)
         else if (language === 'text') await compare(code, before.includes('first terminal'))
         else if (language !== 'diff')
           throw new Error(`Expected a file, commands or their output, got ${language}`)

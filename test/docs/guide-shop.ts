@@ -99,7 +99,7 @@ async function writeSources(mailUrl: string): Promise<void> {
 function addFunction(scope: Construct, file: string): NodejsFunction {
   return new NodejsFunction(scope, 'Function', {
     entry: join(FOLDER, file),
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     memorySize: 256,
     timeout: Duration.seconds(30),
     bundling: { bundleAwsSDK: true, mainFields: ['module', 'main'] },

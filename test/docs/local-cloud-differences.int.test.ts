@@ -4,7 +4,7 @@ import { arnOf, TABLE } from '../../local/test/support/templates.js'
 import { documentedIgnoredProperties } from './local-cloud-differences.js'
 
 const FUNCTION_PROPERTIES = {
-  Runtime: 'nodejs24.x',
+  Runtime: 'nodejs26.x',
   Handler: 'index.handler',
   Role: 'arn:aws:iam::000000000000:role/worker',
   Code: { ZipFile: 'exports.handler = async () => {}' },

@@ -2,15 +2,12 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { onTestFinished } from 'vitest'
 import { LOOPBACK_ONLY, OFFLINE_VARIABLES } from '../../scripts/offline/environment.js'
-import { limitReleases } from '../../scripts/try-package/release-cutoff.js'
 
 /** Variables of the test runner and the developer, which the shell must not inherit. npm needs a proxy's certificate. */
 const NOT_INHERITED = /^(AWS_|OUTBOX_|VITEST|NODE_(?!EXTRA_CA_CERTS)|DYNAMODB_ENDPOINT)/
 const SETTINGS = {
   ...OFFLINE_VARIABLES,
-  ...limitReleases(),
   NODE_OPTIONS: LOOPBACK_ONLY,
-  AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   CDK_VALIDATION: 'false',
   npm_config_audit: 'false',
   npm_config_fund: 'false',

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { type } from 'arktype'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
@@ -47,30 +47,33 @@ const definitions = {
   'denied fields': defineEvent('E', { ...options, schema: z.any(), denyFields: ['kind'] }),
 }
 
-it.each(Object.entries(definitions))('an error from %s contains no value of the data', (_, definition) => {
-  const wrong = fc.constantFrom<(text: string) => unknown>(
-    () => [undefined],
-    () => Number.NaN,
-    (text) => new Map([[text, text]]),
-    (text) => new Error(text),
-    (text) => Symbol(text),
-    (text) => Object.assign(() => text, { text }),
-    (text) => Object.assign([1], { text }),
-    (text) => Object(text),
-    (text) =>
-      new (class {
-        readonly text = text
-      })(),
-  )
-  fc.assert(
-    fc.property(secret, wrong, (text, makeWrong) => {
-      const data = { kind: text, value: text, list: [text, { text }], bad: makeWrong(text) }
-      const error = thrownBy(() => definition.create({ aggregateId: '1', data: data as never }))
-      expect(error.code).toBe('INVALID_EVENT')
-      expect(printed(error)).not.toContain(text)
-    }),
-  )
-})
+it.each(Object.entries(definitions))(
+  'an error from %s contains no value of the data',
+  async (_, definition) => {
+    const wrong = fc.constantFrom<(text: string) => unknown>(
+      () => [undefined],
+      () => Number.NaN,
+      (text) => new Map([[text, text]]),
+      (text) => new Error(text),
+      (text) => Symbol(text),
+      (text) => Object.assign(() => text, { text }),
+      (text) => Object.assign([1], { text }),
+      (text) => Object(text),
+      (text) =>
+        new (class {
+          readonly text = text
+        })(),
+    )
+    await fc.assert(
+      fc.property(secret, wrong, (text, makeWrong) => {
+        const data = { kind: text, value: text, list: [text, { text }], bad: makeWrong(text) }
+        const error = thrownBy(() => definition.create({ aggregateId: '1', data: data as never }))
+        expect(error.code).toBe('INVALID_EVENT')
+        expect(printed(error)).not.toContain(text)
+      }),
+    )
+  },
+)
 
 it.each([
   ['a value of a record', z.record(z.string(), z.number()), { count: 'SECRET' }],

@@ -1,7 +1,7 @@
 import { runInNewContext } from 'node:vm'
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { type } from 'arktype'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
@@ -152,8 +152,8 @@ describe('a value that JSON can represent', () => {
     expect(placed.create({ aggregateId: '1', data }).dataText).toBe('{"id":"1","lines":[{}]}')
   })
 
-  it('random JSON data is published unchanged', () => {
-    fc.assert(
+  it('random JSON data is published unchanged', async () => {
+    await fc.assert(
       fc.property(jsonData, (data) => {
         expect(JSON.parse(create(data).dataText)).toEqual(JSON.parse(JSON.stringify(data)))
       }),

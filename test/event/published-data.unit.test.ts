@@ -1,6 +1,6 @@
 import type { StandardSchemaV1 } from '@standard-schema/spec'
 import { type } from 'arktype'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { uuidv7 } from 'uuidv7'
 import * as v from 'valibot'
 import { describe, expect, it } from 'vitest'
@@ -93,7 +93,7 @@ describe('the bus, the recorder, the handler and a replay have the same data', (
   it('for any transform that returns JSON', async () => {
     const json = fc.jsonValue({ maxDepth: 2 })
     await fc.assert(
-      fc.asyncProperty(json, fc.func(json), async (given, transform) => {
+      fc.property(json, fc.func(json), async (given, transform) => {
         const schema = z.any().transform((value) => transform(JSON.stringify(value)))
         const event = await (async () => create(schema, given))().catch(() => undefined)
         fc.pre(event !== undefined)

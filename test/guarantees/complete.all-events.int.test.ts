@@ -36,7 +36,7 @@ it.each([
       (stack, construct) => {
         construct.addConsumer(defineConsumer('Audit', { allEvents: true, effects: 'repeatable' }), {
           handler: new LambdaFunction(stack, 'Handler', {
-            runtime: Runtime.NODEJS_24_X,
+            runtime: Runtime.NODEJS_26_X,
             handler: 'index.handler',
             code: Code.fromAsset(code),
           }),

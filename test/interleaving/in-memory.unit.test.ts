@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { TRANSITIONS } from '../../lib/store/transitions.js'
 import { MemoryTable } from './aws/memory-table.js'
@@ -45,9 +45,9 @@ describe('the outbox under random faults and interleavings', () => {
   })
 })
 
-describe('the simulations', () => {
+describe('the simulations', async () => {
   // The seed is fixed, so that the coverage test does not depend on luck.
-  const sample = fc.sample(fc.tuple(simulationSettings, steps(400)), { numRuns: 100, seed: 26 })
+  const sample = await fc.sample(fc.tuple(simulationSettings, steps(400)), { numRuns: 100, seed: 26 })
 
   it('repeat exactly with the same settings and steps', async () => {
     for (const [settings, randomSteps] of sample.slice(0, 3)) {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { ACTIONS } from './actions.js'
 import type { Table, TableOptions } from './aws/table.js'
 import { runFinalChecks } from './checks/final-checks.js'
@@ -32,20 +32,23 @@ export interface SimulationsOptions {
 export async function runSimulations(options: SimulationsOptions): Promise<number> {
   const { INTERLEAVING_PATH: path, INTERLEAVING_SHRINK: shrink } = process.env
   let stepsTaken = 0
-  const property = fc.asyncProperty(
-    simulationSettings,
-    steps(options.steps),
-    async (settings, randomSteps) => {
-      const history: History = await runSimulation(settings, randomSteps, await options.newTable())
-      stepsTaken += history.steps
-    },
-  )
-  const result = await fc.check(property, {
+  const property = fc.property(simulationSettings, steps(options.steps), async (settings, randomSteps) => {
+    const history: History = await runSimulation(settings, randomSteps, await options.newTable())
+    stepsTaken += history.steps
+  })
+  await fc.assert(property, {
     numRuns: options.simulations,
     endOnFailure: shrink === undefined,
     ...(path === undefined ? {} : { path }),
+    noDefaultPlugins: true,
+    plugins: [() => ({ onAllRunsComplete: reportViolation })],
   })
-  if (!result.failed) return stepsTaken
+  return stepsTaken
+}
+
+/** fast-check's own report would list every random step. */
+function reportViolation(result: fc.RunDetails<[SimulationSettings, readonly Step[]]>): void {
+  if (!result.failed) return
   const variables = `TEST_SEED=${result.seed} INTERLEAVING_PATH=${result.counterexamplePath}`
   const settings = JSON.stringify(result.counterexample?.[0])
   throw new Error(

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 
 export const SECOND = 1_000
 export const MINUTE: number = 60 * SECOND

@@ -136,7 +136,7 @@ describe('an app with many resources that the local cloud cannot run', () => {
   })
 
   it('runs a skipped function after a deployment makes it runnable, and skips it again after a change back', async () => {
-    await cloud.deploy(synthGrownApp(Runtime.NODEJS_24_X))
+    await cloud.deploy(synthGrownApp(Runtime.NODEJS_26_X))
     const handled = await publish()
     expect(logOf('Report')).toContain(handled)
 

@@ -47,7 +47,7 @@ function nodeFunction(
   props: Partial<lambda.FunctionProps> = {},
 ): lambda.Function {
   return new lambda.Function(scope, id, {
-    runtime: lambda.Runtime.NODEJS_24_X,
+    runtime: lambda.Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: lambda.Code.fromInline(
       'exports.handler = async (e) => { console.log(JSON.stringify(e)); return { ...process.env } }',

@@ -22,7 +22,7 @@ it("`environmentOf` returns a web function's variables, its stand-ins and the ke
     const CURRENCY = StringParameter.valueForStringParameter(stack, '/shop/currency')
     const api = new WebFunction(stack, 'Api', {
       code: WebFunctionCode.fromAssetToManagedBucket(code),
-      runtime: WebFunctionRuntime.NODEJS_24_X,
+      runtime: WebFunctionRuntime.NODEJS_26_X,
       defaultEndpointAuth: WebFunctionAuthType.IAM_AUTH,
       environment: { ...outbox.writerEnvironment, CURRENCY },
     })

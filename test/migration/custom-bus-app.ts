@@ -63,7 +63,7 @@ export class Assemblies {
       ...(version === 'more-consumers' && LATER_CONSUMERS),
     })) {
       const handler = new LambdaFunction(stack, name, {
-        runtime: Runtime.NODEJS_22_X,
+        runtime: Runtime.NODEJS_26_X,
         handler: 'index.handler',
         code: Code.fromAsset(code),
       })

@@ -72,7 +72,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
   const eventBus = new EventBus(shared, 'Bus')
   const fn = (id: string, name: string, changesAt: number) =>
     new LambdaFunction(stack, id, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       timeout: Duration.seconds(5),
       code: Code.fromAsset(join(code, step >= changesAt ? 'after' : 'before', name)),

@@ -1,6 +1,6 @@
 import { ROOT_CONTEXT, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api'
 import { W3CTraceContextPropagator } from '@opentelemetry/core'
-import { AlwaysOffSampler, NoopSpanProcessor } from '@opentelemetry/sdk-trace-base'
+import { AlwaysOffSampler, NoopSpanProcessor } from '@opentelemetry/sdk-trace'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import {
   createConsumerWithoutInbox,

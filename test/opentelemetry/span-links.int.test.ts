@@ -34,7 +34,7 @@ it.each([
       const handler = new LambdaFunction(stack, 'ShippingFunction', {
         code: Code.fromAsset(folder),
         handler: 'index.handler',
-        runtime: Runtime.NODEJS_24_X,
+        runtime: Runtime.NODEJS_26_X,
         timeout: Duration.minutes(1),
       })
       const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 'repeatable' })

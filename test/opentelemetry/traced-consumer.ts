@@ -1,4 +1,4 @@
-import { NoopSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace-base'
+import { NoopSpanProcessor, type ReadableSpan } from '@opentelemetry/sdk-trace'
 import { createConsumerWithoutInbox, defineConsumer, deliveryOf, PermanentError } from '../../lib/index.js'
 import { openTelemetry } from '../../lib/opentelemetry/index.js'
 import { thingHappened } from '../support/events.js'

@@ -78,7 +78,7 @@ const MAP = 128
 function parseFlags(schema: unknown, flags: readonly string[]): Record<string, unknown> {
   const members = membersOf(schema)
   const input: Record<string, unknown> = {}
-  for (let index = 0; index < flags.length; ) {
+  for (let index = 0; index < flags.length;) {
     const flag = flags[index] ?? ''
     const end = flags.findIndex((word, at) => at > index && word.startsWith('--'))
     const values = flags.slice(index + 1, end === -1 ? undefined : end)

@@ -52,7 +52,7 @@ const setup = await setUpRunbook({
   addToStack: (shop, outbox) => {
     outbox.addConsumer(view, {
       handler: new LambdaFunction(shop, 'ViewHandler', {
-        runtime: Runtime.NODEJS_24_X,
+        runtime: Runtime.NODEJS_26_X,
         handler: 'index.handler',
         code: Code.fromAsset(viewCode),
         timeout: Duration.seconds(30),
@@ -65,7 +65,7 @@ const setup = await setUpRunbook({
       const { rule } = outbox.addConsumer(defineConsumer(name, { allEventsOf, effects: 'repeatable' }), {
         scope,
         handler: new LambdaFunction(scope, `${name}Handler`, {
-          runtime: Runtime.NODEJS_24_X,
+          runtime: Runtime.NODEJS_26_X,
           handler: 'index.handler',
           code: Code.fromInline(HANDLER),
         }),

@@ -37,7 +37,7 @@ function synth(): string {
     })
     const fn = new LambdaFunction(stack, `Reader${name}`, {
       functionName: name,
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromInline(HANDLER),
       logGroup: new LogGroup(stack, `Reader${name}Logs`),

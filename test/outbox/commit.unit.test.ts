@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { marshall } from '@aws-sdk/util-dynamodb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import type { Transaction } from '../../lib/outbox/transaction.js'
 import { anythingGoes } from '../support/events.js'
@@ -256,7 +256,7 @@ describe('a conflict with another transaction', () => {
 
   it('waits a random time between half and all of the backoff', async () => {
     await fc.assert(
-      fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), async (random) => {
+      fc.property(fc.double({ min: 0, max: 0.999, noNaN: true }), async (random) => {
         const { outbox, dynamodb, waits } = setUpOutbox({ random: () => random })
         dynamodb.rejects(conflict)
         await write(outbox).catch(() => undefined)

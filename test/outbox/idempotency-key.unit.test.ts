@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { assertIdempotencyKey } from '../../lib/outbox/idempotency-key.js'
 import { recordOutbox } from '../../lib/testing/index.js'
@@ -62,11 +62,11 @@ describe('an idempotency key', () => {
     ['a UUID', fc.uuid()],
     ['an ARN', fc.uuid().map((id) => `arn:aws:s3:::uploads/${id}`)],
     ['an IPv6 address', fc.tuple(groups, groups).map((halves) => halves.join('::'))],
-  ])('passes if one of its parts is %s', (_, part) => {
+  ])('passes if one of its parts is %s', async (_, part) => {
     const property = fc.property(part, (text) => {
       for (const key of [text, `ada:${text}`, `${text}#1`, JSON.stringify(['ada', text])])
         expect(() => assertIdempotencyKey(key)).not.toThrow()
     })
-    fc.assert(property, { numRuns: 500, unbiased: true })
+    await fc.assert(property, { numRuns: 500, plugins: [fc.unbiased()] })
   })
 })

@@ -2,7 +2,7 @@
 // The receipts and the final items must fit an order in which the operations ran one at a time.
 
 import { DeleteCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { mayHaveCommitted } from '../../lib/outbox/commit-attempts.js'
@@ -198,7 +198,7 @@ async function storedItems({ client, tableName: TableName }: App): Promise<Items
 it('concurrent callbacks have a serial order, despite other writers, lost responses and repeats', async () => {
   // The item locks are leases, which would end at other moments on a busy machine.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const property = fc.asyncProperty(anyHistory, async ({ start, callbacks, writes, seed }) => {
+  const property = fc.property(anyHistory, async ({ start, callbacks, writes, seed }) => {
     const app = setUpReads(await engine.table())
     for (const [name, item] of Object.entries(start)) if (item) await app.seed({ ...keyOf(name), ...item })
     shuffleCalls(app, seededRandom(seed))
@@ -215,5 +215,5 @@ it('concurrent callbacks have a serial order, despite other writers, lost respon
     ).toBe(true)
   })
   // Any change to a history gives its calls another order, so shrinking does not help.
-  await fc.assert(property, { numRuns: 40, unbiased: true, endOnFailure: true })
+  await fc.assert(property, { numRuns: 40, plugins: [fc.unbiased()], endOnFailure: true })
 })

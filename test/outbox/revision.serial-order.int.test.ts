@@ -2,7 +2,7 @@
 // final items must fit an order in which those that committed ran one at a time.
 
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import { isOutboxError, type Transaction } from '../../lib/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -106,7 +106,7 @@ it('two overlapping transactions have the result of one serial order', async () 
   const { outbox, seed, stored } = setUpReads(await engine.table())
   const counts = new Set<number>()
 
-  const property = fc.asyncProperty(anyRace, async ({ start, first, second, readsBefore }) => {
+  const property = fc.property(anyRace, async ({ start, first, second, readsBefore }) => {
     await outbox.transact((tx) => {
       for (const name of NAMES) tx.delete({ Key: keyOf(name) })
     })
@@ -138,7 +138,7 @@ it('two overlapping transactions have the result of one serial order', async () 
     expect(hasOrder, JSON.stringify({ committed, end })).toBe(true)
     counts.add(committed.length)
   })
-  await fc.assert(property, { numRuns: 200, unbiased: true, endOnFailure: true })
+  await fc.assert(property, { numRuns: 200, plugins: [fc.unbiased()], endOnFailure: true })
   // A serial order proves little if transactions never commit, or never conflict.
   expect([...counts]).toEqual(expect.arrayContaining([1, 2]))
 })

@@ -1,5 +1,5 @@
 import { inspect } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
 import { recordOutbox } from '../../lib/testing/index.js'
@@ -181,14 +181,14 @@ it('a random value is refused, or read back as DynamoDB holds it', async () => {
   }
 
   const outcomes = new Set<string>()
-  const property = fc.asyncProperty(value, fc.boolean(), async (given, reads) => {
+  const property = fc.property(value, fc.boolean(), async (given, reads) => {
     await seed({ ...Key, value: 'before' })
     const error = await outbox.transact(reads ? afterRead(put(given)) : put(given)).catch((thrown) => thrown)
     outcomes.add(error ? 'refused' : 'stored')
     if (error) expect(error.message).toContain('Expected `value` of action 0')
     expect(await storedValue()).toStrictEqual(error ? 'before' : asHeld(given))
   })
-  await fc.assert(property, { numRuns: 200, unbiased: true })
+  await fc.assert(property, { numRuns: 200, plugins: [fc.unbiased()] })
   expect(outcomes.size).toBe(2)
 })
 

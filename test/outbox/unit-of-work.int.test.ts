@@ -2,7 +2,7 @@
 // The events and the counters must fit an order in which the correct programs ran one at a time, and the others never ran.
 
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
 import { mayHaveCommitted, OutboxUnitOfWork } from '../../lib/index.js'
 import { seededRandom } from '../../local/cloud/time/seeded-random.js'
@@ -89,7 +89,7 @@ it('concurrent programs commit whole, once and in a serial order, despite lost r
   // The item locks are leases, which would end at other moments on a busy machine.
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
   const anyPrograms = fc.array(anyProgram, { minLength: 3, maxLength: 5 })
-  const property = fc.asyncProperty(anyPrograms, fc.nat(), async (programs, seed) => {
+  const property = fc.property(anyPrograms, fc.nat(), async (programs, seed) => {
     const app = await setUp()
     shuffleCalls(app, seededRandom(seed))
     const results = await Promise.all(programs.map((program, id) => runProgram(app, program, id)))
@@ -118,7 +118,7 @@ it('concurrent programs commit whole, once and in a serial order, despite lost r
     )
     expect(hasSerialOrder({}, committed, end), JSON.stringify({ events, end })).toBe(true)
   })
-  await fc.assert(property, { numRuns: 25, unbiased: true, endOnFailure: true })
+  await fc.assert(property, { numRuns: 25, plugins: [fc.unbiased()], endOnFailure: true })
 })
 
 it.each([

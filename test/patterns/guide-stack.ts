@@ -75,7 +75,7 @@ export function pageFunction(stack: Stack, id: string, code: string, exported = 
   return new LambdaFunction(stack, id, {
     code: Code.fromAsset(folder),
     handler: `index.${exported}`,
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     memorySize: 256,
     timeout: Duration.seconds(30),
   })

@@ -1,5 +1,5 @@
 import { AsyncResource } from 'node:async_hooks'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { Outbox, Transaction } from 'serverless-outbox'
 import { describe, expect, it, vi } from 'vitest'
 import { renewalDue } from '../../examples/recipes/payment/definitions.js'
@@ -210,7 +210,7 @@ describe('each period is charged once', () => {
     const step = fc.record({ lateDays: fc.constantFrom(0, 0, 0, 3, 40), repeats: fc.nat() })
     const steps = fc.array(step, { minLength: 40, maxLength: 40 })
     const declines = fc.array(fc.nat(12), { maxLength: 5 })
-    const property = fc.asyncProperty(steps, declines, fc.nat(60), async (history, declined, cancelAt) => {
+    const property = fc.property(steps, declines, fc.nat(60), async (history, declined, cancelAt) => {
       const app = await setUpSubscribed(declining(...declined), '2027-01-15')
       const countBegun = () => {
         const now = new Date()

@@ -24,7 +24,7 @@ import { itemsOf, setUpRecipes, synth } from './set-up.js'
 function addFunction(stack: Stack, id: string, file: string): NodejsFunction {
   return new NodejsFunction(stack, id, {
     entry: checkoutPath(`examples/recipes/${file}`),
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     memorySize: 256,
     timeout: Duration.seconds(30),
     bundling: { bundleAwsSDK: true, mainFields: ['module', 'main'] },

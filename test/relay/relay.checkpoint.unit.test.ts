@@ -1,5 +1,5 @@
 import type { DynamoDBRecord } from 'aws-lambda'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { RETRY_BUDGET, relayTimes, SETTLE_RESERVE } from '../../lib/relay/relay.js'
 import { idOf, keyOf } from '../support/delivery/rows.js'
@@ -165,7 +165,7 @@ describe('the deadlines of a relay invocation', () => {
 
   it('are never exceeded by a call or a write', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.integer({ min: 0, max: 60_000 }),
         fc.integer({ min: 0, max: 5_000 }),
         fc.constantFrom(UNAVAILABLE, 'refuse', 'throttle', 'accept'),

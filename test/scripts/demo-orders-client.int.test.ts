@@ -14,7 +14,7 @@ async function setUp(handler: string, timeoutSeconds = 30): Promise<OrdersClient
       Orders: {
         Type: 'AWS::Lambda::Function',
         Properties: {
-          Runtime: 'nodejs24.x',
+          Runtime: 'nodejs26.x',
           Handler: 'index.handler',
           Code: { ZipFile: `exports.handler = ${handler}` },
           Role: 'arn:aws:iam::000000000000:role/orders',

@@ -60,7 +60,7 @@ async function setUp(keeps: (statement: KeyStatement) => boolean = () => true): 
   })
   outbox.addConsumer(defineConsumer('Shipping', { events: [thingHappened], effects: 'transaction' }), {
     handler: new LambdaFunction(stack, 'Handler', {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(folder, { exclude: ['assembly'] }),
     }),

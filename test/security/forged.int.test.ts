@@ -39,7 +39,7 @@ afterAll(() => rm(code, { recursive: true }))
 const setup = await setUpCliCloud({ archive: true, monitoring: false }, (stack, outbox) => {
   const someFunction = (id: string, scope: Stack = stack): LambdaFunction =>
     new LambdaFunction(scope, id, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(code),
     })

@@ -1,5 +1,5 @@
 import { marshall } from '@aws-sdk/util-dynamodb'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { DEFAULT_KEYS, OWN_TTL_ATTRIBUTE } from '../../lib/environment.js'
@@ -42,18 +42,21 @@ describe('the key of a row', () => {
     })
   })
 
-  it.each([withSortKey, withoutSortKey])('is unique and can be parsed back into its parts (%j)', (keys) => {
-    const part = fc.string({ minLength: 1, unit: 'binary' })
-    const withoutHash = part.filter((text) => !text.includes('#'))
-    const identities = fc.record({ aggregateType: withoutHash, aggregateId: part, eventId: fc.uuid() })
-    fc.assert(
-      fc.property(identities, identities, (one, other) => {
-        expect(rowIdentity(rowKey(one, keys))).toEqual(one)
-        const same = JSON.stringify(one) === JSON.stringify(other)
-        expect(keyText(rowKey(one, keys)) === keyText(rowKey(other, keys))).toBe(same)
-      }),
-    )
-  })
+  it.each([withSortKey, withoutSortKey])(
+    'is unique and can be parsed back into its parts (%j)',
+    async (keys) => {
+      const part = fc.string({ minLength: 1, unit: 'binary' })
+      const withoutHash = part.filter((text) => !text.includes('#'))
+      const identities = fc.record({ aggregateType: withoutHash, aggregateId: part, eventId: fc.uuid() })
+      await fc.assert(
+        fc.property(identities, identities, (one, other) => {
+          expect(rowIdentity(rowKey(one, keys))).toEqual(one)
+          const same = JSON.stringify(one) === JSON.stringify(other)
+          expect(keyText(rowKey(one, keys)) === keyText(rowKey(other, keys))).toBe(same)
+        }),
+      )
+    },
+  )
 
   it.each([
     { partition: 'ORDER#1', sort: 'e' },
@@ -87,8 +90,8 @@ describe('the shard of a row', () => {
     )
   })
 
-  it("keeps its Region when the owner changes, and is reset to the aggregate's shard", () => {
-    fc.assert(
+  it("keeps its Region when the owner changes, and is reset to the aggregate's shard", async () => {
+    await fc.assert(
       fc.property(fc.string({ minLength: 1 }), fc.string({ minLength: 1 }), (aggregateType, aggregateId) => {
         const shard = shardOf(aggregateType, aggregateId)
         for (const written of [shard, '7', '40', ''])
@@ -116,8 +119,8 @@ describe('a fence', () => {
     expect(new Set(fences).size).toBe(fences.length)
   })
 
-  it('sorts by time when it is compared as text', () => {
-    fc.assert(
+  it('sorts by time when it is compared as text', async () => {
+    await fc.assert(
       fc.property(time, time, (one, other) => {
         fc.pre(one !== other)
         expect(newFence(one) < newFence(other)).toBe(one < other)
@@ -125,8 +128,8 @@ describe('a fence', () => {
     )
   })
 
-  it('can be parsed back into its due time', () => {
-    fc.assert(
+  it('can be parsed back into its due time', async () => {
+    await fc.assert(
       fc.property(time, (dueAt) => {
         expect(fenceTime(newFence(dueAt))).toBe(dueAt)
       }),
@@ -179,7 +182,7 @@ describe('a new row', () => {
     expect(newRow(event, onlyEvent, origin)['obDue']).not.toBe(newRow(event, onlyEvent, origin)['obDue'])
   })
 
-  it('has a sequence that sorts as text by version, and then by index', () => {
+  it('has a sequence that sorts as text by version, and then by index', async () => {
     const place = fc.tuple(fc.maxSafeNat(), fc.integer({ min: 0, max: 99 }))
     const sequence = ([aggregateVersion, eventIndex]: [number, number]): string =>
       newRow(
@@ -187,7 +190,7 @@ describe('a new row', () => {
         { eventIndex, eventCount: 100 },
         origin,
       )['obSeq'] ?? ''
-    fc.assert(
+    await fc.assert(
       fc.property(place, place, (one, other) => {
         const order = one[0] === other[0] ? one[1] - other[1] : one[0] - other[0]
         expect(sequence(one).localeCompare(sequence(other), 'en')).toBe(Math.sign(order))

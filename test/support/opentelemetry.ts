@@ -1,12 +1,12 @@
 import { context, type Span, trace } from '@opentelemetry/api'
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks'
 import {
-  BasicTracerProvider,
   InMemorySpanExporter,
   type ReadableSpan,
   SimpleSpanProcessor,
-  type TracerConfig,
-} from '@opentelemetry/sdk-trace-base'
+  TracerProvider,
+  type TracerProviderOptions,
+} from '@opentelemetry/sdk-trace'
 
 export interface Sdk {
   /** The consumers' finished spans, in the order in which they ended. */
@@ -15,11 +15,11 @@ export interface Sdk {
 }
 
 /** Registers the real SDK, as an app or a Lambda layer does. */
-export function startSdk(config: TracerConfig = {}): Sdk {
+export function startSdk(config: TracerProviderOptions = {}): Sdk {
   const exporter = new InMemorySpanExporter()
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable())
   trace.setGlobalTracerProvider(
-    new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)], ...config }),
+    new TracerProvider({ spanProcessors: [new SimpleSpanProcessor({ exporter })], ...config }),
   )
   return {
     spans: () =>

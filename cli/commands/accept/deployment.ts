@@ -211,7 +211,6 @@ async function runCdk(
     env: {
       ...environment,
       AWS_REGION: region,
-      AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
       CDK_HOME: join(assembly, '.cdk'),
       CDK_DISABLE_CLI_TELEMETRY: 'true',
       CDK_DISABLE_VERSION_CHECK: '1',

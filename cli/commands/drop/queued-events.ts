@@ -78,7 +78,7 @@ async function* findHeldIds(
 ): AsyncGenerator<string[]> {
   const { clients, clock } = context
   const followers: string[] = []
-  for (let place = event.position; place !== undefined; ) {
+  for (let place = event.position; place !== undefined;) {
     const { version, index } = place
     const places: Place[] = [
       { version, index: index + 1 },

@@ -6,7 +6,7 @@ import { type ChildProcess, execFile, type SpawnOptions } from 'node:child_proce
 import { once } from 'node:events'
 import { constants } from 'node:os'
 import { setTimeout as pause } from 'node:timers/promises'
-import spawn from 'cross-spawn'
+import { spawn } from 'cross-spawn'
 import { CliError } from '../errors.js'
 import { isAlive } from '../running-cloud.js'
 import { shellWord } from '../text.js'

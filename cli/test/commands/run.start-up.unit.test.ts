@@ -34,7 +34,7 @@ it('loads only the argument parser for --version and --help', () => {
   expect(files.length, files.join('\n')).toBeLessThanOrEqual(49)
 })
 
-// From Node 22 on, importing them also loads Node's `fetch`, which doubles the time of --help.
+// Importing them also loads Node's `fetch`, which doubles the time of --help.
 it("loads none of Node's HTTP modules for --version and --help", () => {
   const imports = loadedWith('bin/outbox.ts').files.flatMap((file) => metafile.inputs[file]?.imports ?? [])
   expect(imports.filter(({ kind, path }) => kind !== 'dynamic-import' && /^node:http/.test(path))).toEqual([])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import type { FlowNode } from '../../console/console-state.js'
 import { buildFlow, type LinkedEvent } from '../../console/flow.js'
@@ -85,7 +85,7 @@ it('folds five events of one request, but not four, nor those of different cause
   expect(draw(roots)).toBe('a(Ma0 Ma1 Ma2 Ma3) 5×M0+0')
 })
 
-it('counts each event once if a flow has folds and cycles, and is cut short', () => {
+it('counts each event once if a flow has folds and cycles, and is cut short', async () => {
   const count = (nodes: readonly FlowNode<string>[]): number =>
     nodes.reduce(
       (sum, { fold, children }) => sum + (fold ? fold.events.length + fold.caused : 1) + count(children),
@@ -96,7 +96,7 @@ it('counts each event once if a flow has folds and cycles, and is cut short', ()
     maxLength: 300,
     size: 'max',
   })
-  fc.assert(
+  await fc.assert(
     fc.property(links, (all) => {
       const { roots, omitted } = flowOf(
         all.map(([kind, cause], n) => event(`${kind}${n}`, `M${cause}`)),
@@ -107,8 +107,8 @@ it('counts each event once if a flow has folds and cycles, and is cut short', ()
   )
 })
 
-it('shows or counts each event once, whatever cycles the causes form', () => {
-  fc.assert(
+it('shows or counts each event once, whatever cycles the causes form', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(40), { minLength: 1, maxLength: 40, size: 'max' }), (causes) => {
       const { roots, omitted } = flowOf(
         causes.map((cause, n) => event(`${n}`, `${cause}`)),

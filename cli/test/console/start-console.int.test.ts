@@ -12,7 +12,7 @@ it('shows the queues of an app without an outbox, and invokes its function', asy
   const stack = new Stack(app, 'Plain')
   new Queue(stack, 'Jobs')
   const code = Code.fromAsset('test/support/cloud/logging-handler')
-  new LambdaFunction(stack, 'Worker', { runtime: Runtime.NODEJS_24_X, handler: 'index.handler', code })
+  new LambdaFunction(stack, 'Worker', { runtime: Runtime.NODEJS_26_X, handler: 'index.handler', code })
   const cloud = await startEnforcedCloud({ assembly: app.synth().directory })
   onTestFinished(() => cloud.stop())
   const { url, stop } = await startConsole(cloud, { port: 0, onWarning: expect.unreachable })

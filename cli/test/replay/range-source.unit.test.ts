@@ -269,7 +269,7 @@ describe('RangeSource, while rows are being archived', () => {
       outbox.beforeRead = move
       const yielded: string[] = []
       let position: string | undefined
-      for (let isDone = false; !isDone; ) {
+      for (let isDone = false; !isDone;) {
         isDone = true
         for await (const item of outbox.source(both).read(position)) {
           yielded.push(...idOrKind(item))

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { archived } from '../../../test/support/archive/objects.js'
 import { outages, play } from '../../../test/support/delivery/outages.js'
@@ -261,7 +261,7 @@ describe('replayCall', () => {
 it('skips no healthy event, whenever outages of two or more requests start, end or relapse', async () => {
   // Three minutes of retries take about fifty requests.
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 3 }), outages(70), async (count, responses) => {
+    fc.property(fc.integer({ min: 1, max: 3 }), outages(70), async (count, responses) => {
       const flags = { skipFailing: true, skipDenied: true }
       const sent = await send(play(responses), flags, new FakeClock(), EVENTS.slice(0, count))
 

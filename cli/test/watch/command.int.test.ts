@@ -26,7 +26,7 @@ import { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { consumers, noteWritten } from './shared.js'
 const app = new App()
 const stack = new Stack(app, 'Notes')
-const common = { runtime: Runtime.NODEJS_24_X, timeout: Duration.seconds(30), bundling: { bundleAwsSDK: true } }
+const common = { runtime: Runtime.NODEJS_26_X, timeout: Duration.seconds(30), bundling: { bundleAwsSDK: true } }
 const writer = new NodejsFunction(stack, 'Writer', { entry: 'writer.ts', ...common })
 new CfnOutput(stack, 'WriterUrl', { value: writer.addFunctionUrl({ authType: FunctionUrlAuthType.NONE }).url })
 const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'notes', monitoring: {} })
@@ -143,7 +143,7 @@ it("outbox local --watch synthesises in the user's time zone, and follows a func
   const calendar = (Variables: object) => ({
     Type: 'AWS::Lambda::Function',
     Properties: {
-      Runtime: 'nodejs24.x',
+      Runtime: 'nodejs26.x',
       Handler: 'index.handler',
       Role: 'arn:aws:iam::000000000000:role/any',
       Code: { ZipFile: "exports.handler = async () => new Date('2027-01-31').getDate()" },

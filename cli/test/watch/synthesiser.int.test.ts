@@ -25,7 +25,7 @@ it('finds the inputs of a CommonJS app, and rebuilds its bundles byte for byte',
     'app.js': `
       const { App, Stack, aws_lambda: lambda, aws_lambda_nodejs: { NodejsFunction } } = require('aws-cdk-lib')
       const stack = new Stack(new App(), require('fs').readFileSync('name.txt', 'utf8'))
-      const runtime = lambda.Runtime.NODEJS_24_X
+      const runtime = lambda.Runtime.NODEJS_26_X
       const afterBundling = (_, out) => ['echo "// $NOTE" >> "' + out + '/index.js"']
       for (const id of ['one', 'two'])
         new NodejsFunction(stack, id, { runtime, entry: id + '.ts', bundling: {

@@ -50,7 +50,7 @@ export class ShopStack extends Stack {
         banner: "const require = process.getBuiltinModule('module').createRequire(import.meta.url);",
         mainFields: ['module', 'main'],
       },
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       memorySize: 512,
       timeout: Duration.seconds(10),
     })

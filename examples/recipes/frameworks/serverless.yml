@@ -1,7 +1,7 @@
 service: notes
 provider:
   name: aws
-  runtime: nodejs24.x
+  runtime: nodejs26.x
   iam:
     role:
       managedPolicies:

@@ -30,7 +30,7 @@ async function findEntry(file: string): Promise<WorkerEntry> {
     platform: 'node',
     // The bundle's names must not become globals of the worker, because a function may use the same names.
     format: 'iife',
-    target: 'node20',
+    target: 'node26',
   })
   return { code: outputFiles.map(({ text }) => text).join('') }
 }

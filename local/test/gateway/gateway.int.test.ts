@@ -61,7 +61,7 @@ describe('the gateway', () => {
       Caller: {
         Type: 'AWS::Lambda::Function',
         Properties: {
-          Runtime: 'nodejs24.x',
+          Runtime: 'nodejs26.x',
           Handler: 'index.handler',
           Code: { ZipFile },
           Role: 'arn:aws:iam::000000000000:role/caller',

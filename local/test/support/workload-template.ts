@@ -42,7 +42,7 @@ export function workloadResources(more: Record<string, unknown> = {}): Record<st
       Type: 'AWS::Lambda::Function',
       ...at('Reader'),
       Properties: {
-        Runtime: 'nodejs24.x',
+        Runtime: 'nodejs26.x',
         Handler: 'index.handler',
         Code: { ZipFile: 'exports.handler = async () => "ran"' },
         Role: { 'Fn::GetAtt': ['ReaderRole', 'Arn'] },

@@ -12,7 +12,7 @@ const app = new App({ outdir: 'cdk.out' })
 const stack = new Stack(app, 'Trial')
 const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'trial', archive: true, monitoring: {} })
 const handler = new LambdaFunction(stack, 'Handler', {
-  runtime: Runtime.NODEJS_24_X,
+  runtime: Runtime.NODEJS_26_X,
   handler: 'index.handler',
   code: Code.fromAsset('handler'),
 })

@@ -32,7 +32,7 @@ const stack = new Stack(app, 'Functions')
 const bundles = Object.entries(WAYS).map(([way, bundling]) => {
   const fn = new NodejsFunction(stack, way, {
     entry: 'function.mjs',
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     bundling: { ...bundling, target: `node${process.versions.node}` },
   })
   const asset = fn.node.defaultChild.getMetadata('aws:asset:path')

@@ -15,7 +15,7 @@ const code = Code.fromAsset('handlers')
 const [writer, handler] = ['writer', 'consumer'].map(
   (name) =>
     new LambdaFunction(stack, name, {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: `own-client-${name}.handler`,
       code,
     }),

@@ -270,7 +270,7 @@ it.each<[string, Place]>([
 const singleton = (stack: Stack, id = 'Seed', environment = {}) =>
   new SingletonFunction(stack, id, {
     uuid: 'f7d4f730',
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: Code.fromInline('exports.handler = async () => {}'),
     environment,

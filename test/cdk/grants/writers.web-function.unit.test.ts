@@ -8,7 +8,7 @@ import { setUpOutboxStack, warningsOf } from '../../support/cdk/outbox-stack.js'
 function webFunction(stack: Stack, environment: Record<string, string> = {}): WebFunction {
   return new WebFunction(stack, 'Api', {
     code: WebFunctionCode.fromBucket(Bucket.fromBucketName(stack, 'Code', 'shop-code'), 'api.zip'),
-    runtime: WebFunctionRuntime.NODEJS_24_X,
+    runtime: WebFunctionRuntime.NODEJS_26_X,
     defaultEndpointAuth: WebFunctionAuthType.IAM_AUTH,
     environment,
   })

@@ -17,7 +17,7 @@ it('the second copy has separate classes', () => {
 
 const newFunction = ({ aws_lambda: lambda }: Cdk, stack: firstCdk.Stack, id: string, props = {}) =>
   new lambda.Function(stack, id, {
-    runtime: lambda.Runtime.NODEJS_24_X,
+    runtime: lambda.Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: lambda.Code.fromInline('exports.handler = async () => {}'),
     ...props,

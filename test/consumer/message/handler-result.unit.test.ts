@@ -128,12 +128,7 @@ const FAILING: [string, () => unknown, string | undefined, string][] = [
   ['an Effect of version 3', () => effectValue(EFFECT), ...NOT_RUN],
   ['an Effect of version 4', () => effectValue({ '~effect/Effect': {} }), ...NOT_RUN],
   ['a generator', steps, ...NOT_RUN],
-  // Node 20 has no such iterators.
-  [
-    'the `map` of an iterator',
-    () => ({ next: () => ({ done: true }), [Symbol.toStringTag]: 'Iterator Helper' }),
-    ...NOT_RUN,
-  ],
+  ['the `map` of an iterator', () => [1].values().map(String), ...NOT_RUN],
   ['an async generator', pages, ...NOT_RUN],
   ['a list whose last element is an Observable', () => [undefined, 'sent', new Observable()], ...NOT_RUN],
   ['a new event', () => payment('o-2'), ...NOT_PUBLISHED],

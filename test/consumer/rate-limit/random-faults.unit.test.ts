@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { DAY, MINUTE, refused } from './measures.js'
 import { type Scenario, simulate } from './simulate.js'
@@ -45,17 +45,14 @@ it('whatever goes wrong, no window has too many calls, and waiting makes no dead
     faults: fc.record({ lost: share, late: share, crashes: fc.constantFrom(0, 0.1) }),
     seed: fc.nat(),
   })
-  const holds = fc.asyncProperty(
-    scenarios,
-    ({ spareTimeout, outage: [from, length], pause, ...scenario }) => {
-      const { rate, backlogs, handlerTime, computing, calls } = scenario
-      // The least that synth accepts, and that leaves the slowest provider its time.
-      const forEach = Math.max((5.3 * rate[1]) / rate[0], handlerTime === undefined ? 0 : 28)
-      // A batch computes for 3 seconds, and may then wait for half the timeout. A handler's only call must still fit.
-      const shortest = computing && calls === 1 ? 16 : 10
-      const timeout = Math.max(shortest, Math.ceil(backlogs.length * forEach)) + spareTimeout
-      return expectAllHandled({ ...scenario, timeout, tableOutage: [from, from + length] }, pause)
-    },
-  )
+  const holds = fc.property(scenarios, ({ spareTimeout, outage: [from, length], pause, ...scenario }) => {
+    const { rate, backlogs, handlerTime, computing, calls } = scenario
+    // The least that synth accepts, and that leaves the slowest provider its time.
+    const forEach = Math.max((5.3 * rate[1]) / rate[0], handlerTime === undefined ? 0 : 28)
+    // A batch computes for 3 seconds, and may then wait for half the timeout. A handler's only call must still fit.
+    const shortest = computing && calls === 1 ? 16 : 10
+    const timeout = Math.max(shortest, Math.ceil(backlogs.length * forEach)) + spareTimeout
+    return expectAllHandled({ ...scenario, timeout, tableOutage: [from, from + length] }, pause)
+  })
   await fc.assert(holds, { numRuns: process.env['OUTBOX_LONG_TESTS'] ? 300 : 15, endOnFailure: true })
 }, 1_200_000)

@@ -15,7 +15,7 @@ const receipt = (attempt: number, age: number) => ({
 /** Simulates a message's waits until it is given up. Its aggregate advances every second until `movesUntil`. */
 function simulateWaits(movesUntil: number, queue = limits) {
   const waits: number[] = []
-  for (let age = 0; ; ) {
+  for (let age = 0; ;) {
     const secondsSinceMove = Math.max(1, age - movesUntil)
     const waiting = { receipt: receipt(waits.length + 1, age), secondsSinceMove, limits: queue }
     const wait = holdWait(SCHEDULE, waiting)

@@ -25,7 +25,7 @@ describe('the example stack', () => {
     expect(functions).toHaveLength(9)
     for (const { Properties } of functions)
       expect(Properties).toMatchObject({
-        Runtime: 'nodejs24.x',
+        Runtime: 'nodejs26.x',
         LoggingConfig: { LogGroup: { Ref: expect.anything() } },
       })
     for (const { Properties } of Object.values(template.findResources('AWS::Logs::LogGroup')))

@@ -171,7 +171,7 @@ export async function bundleWriter(): Promise<(stack: Stack, outbox: Transaction
   bundleFunction(join(import.meta.dirname, 'writer.ts'), folder)
   return (stack, outbox) => {
     const writer = new LambdaFunction(stack, 'Writer', {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(folder),
       memorySize: 512,

@@ -33,7 +33,7 @@ export async function setUpCustomBus(relayVariables: Record<string, string> = {}
         fileURLToPath(new URL('../../support/cloud/logging-handler', import.meta.url)),
       )
       const handler = new LambdaFunction(stack, 'Handler', {
-        runtime: Runtime.NODEJS_24_X,
+        runtime: Runtime.NODEJS_26_X,
         handler: 'index.handler',
         code,
         timeout: Duration.seconds(30),

@@ -90,7 +90,7 @@ async function setUp() {
               ? undefined
               : new RateLimit(stack, `${name}Limit`, { events: 2, per: Duration.seconds(1) }),
           handler: new LambdaFunction(stack, `${name}Handler`, {
-            runtime: Runtime.NODEJS_24_X,
+            runtime: Runtime.NODEJS_26_X,
             handler: 'index.handler',
             code: Code.fromAsset(code),
             timeout: Duration.seconds(name === 'Throttled' ? 30 : 60),

@@ -56,7 +56,7 @@ function allowedRepeats({ watch }: OutageSetup): ReadonlyMap<string, number> {
 /** Advances the clock until every event has arrived, but by at most `within` milliseconds. */
 async function drain({ cloud, ledger }: OutageSetup, within: number): Promise<void> {
   const end = cloud.clock.now() + within
-  for (let time = cloud.clock.now(); time < end && ledger.balance().lost.length > 0; ) {
+  for (let time = cloud.clock.now(); time < end && ledger.balance().lost.length > 0;) {
     time = Math.min(end, time + 10 * MINUTE)
     await retryUntilIdle(() => advanceTo(cloud, time))
   }

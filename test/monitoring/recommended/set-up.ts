@@ -56,7 +56,7 @@ function synthesise(
   const shop = new Stack(app, 'Shop', { env })
   const handler = (stack: Stack) =>
     new LambdaFunction(stack, 'Handler', {
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       handler: 'index.handler',
       code: Code.fromAsset(join(folder, 'code')),
       timeout: Duration.seconds(30),

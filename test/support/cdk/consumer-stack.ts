@@ -29,7 +29,7 @@ export function handlerFunction(
   props: Partial<FunctionProps> = {},
 ): LambdaFunction {
   return new LambdaFunction(scope, id, {
-    runtime: Runtime.NODEJS_24_X,
+    runtime: Runtime.NODEJS_26_X,
     handler: 'index.handler',
     code: Code.fromInline('exports.handler = async () => {}'),
     ...props,

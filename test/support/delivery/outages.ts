@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import type { EntryResult, SendError, SendResult } from '../../../lib/destination/event-destination.js'
 import {
   ACCEPTED,

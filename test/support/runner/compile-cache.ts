@@ -1,5 +1,5 @@
-import modules from 'node:module'
+import { flushCompileCache } from 'node:module'
 import { afterAll } from 'vitest'
 
-// Node writes its compile cache when a process exits, but Vitest ends its workers with a signal. Node 20 has no such cache.
-afterAll(() => Reflect.get(modules, 'flushCompileCache')?.())
+// Node writes its compile cache when a process exits, but Vitest ends its workers with a signal.
+afterAll(() => flushCompileCache())

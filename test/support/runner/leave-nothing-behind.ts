@@ -2,7 +2,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, vi } from 'vitest'
-import { disableAsyncStorages } from './async-storages.js'
 
 // scripts/offline/loopback-only.cjs writes here, from this process and from all that it starts.
 const refusedHosts = join(tmpdir(), `refused-hosts-${process.pid}`)
@@ -13,6 +12,5 @@ afterAll(() => {
   // The files of a project share a process, so the next one would see what this one changed.
   vi.unstubAllEnvs()
   vi.restoreAllMocks()
-  disableAsyncStorages()
   expect(readFileSync(refusedHosts, 'utf8'), 'outside hosts that this file tried to contact').toBe('')
 })

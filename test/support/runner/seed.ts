@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { SEED } from '../../../local/test/support/seed.js'
 
 // Every property test of a run uses the seed that vitest.config.ts chose, so that TEST_SEED repeats the run.

@@ -19,7 +19,7 @@ const SLOW = `exports.handler = async ({ wait }) => {
 
 const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
 new LambdaFunction(new Stack(app, 'Shop'), 'Slow', {
-  runtime: Runtime.NODEJS_24_X,
+  runtime: Runtime.NODEJS_26_X,
   handler: 'index.handler',
   code: Code.fromInline(SLOW),
   timeout: Duration.seconds(1),

@@ -18,14 +18,7 @@ const MOCKED_EXAMPLES = ['test/examples/**/*.unit.test.ts']
 /** These take minutes. A whole run of .ci/run sets the variable, and leaves them to its step `before-release`. */
 const PATTERNS = process.env['SKIP_REPEATS'] === '1' ? [] : ['test/patterns/*.int.test.ts']
 
-const SET_UPS = [
-  'leave-nothing-behind',
-  'compile-cache',
-  'seed',
-  'start-time',
-  'quick-synths',
-  'quick-cold-starts',
-]
+const SET_UPS = ['leave-nothing-behind', 'compile-cache', 'start-time', 'quick-synths', 'quick-cold-starts']
 
 const here = (path: string): string => fileURLToPath(new URL(path, import.meta.url))
 

@@ -72,7 +72,7 @@ async function sweep(): Promise<void> {
 /** Receives until the queue is empty, because one call returns at most ten messages. */
 async function allBodies(queueUrl: string): Promise<readonly string[]> {
   const bodies: string[] = []
-  for (let part = await receiveBodies({ queues }, queueUrl); part.length > 0; ) {
+  for (let part = await receiveBodies({ queues }, queueUrl); part.length > 0;) {
     bodies.push(...part)
     part = await receiveBodies({ queues }, queueUrl)
   }

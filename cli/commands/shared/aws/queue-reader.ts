@@ -111,7 +111,7 @@ export class QueueReader {
   /** In a long run, the held messages become visible and come again, so there may never be an empty response. */
   async #receiveNew(batches: number): Promise<Message[]> {
     const fresh: Message[] = []
-    for (let repeats = 0; fresh.length === 0 && repeats <= this.held; ) {
+    for (let repeats = 0; fresh.length === 0 && repeats <= this.held;) {
       const results = await Promise.allSettled(Array.from({ length: batches }, () => this.#receive()))
       const messages = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
       for (const message of messages) {

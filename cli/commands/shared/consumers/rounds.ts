@@ -39,7 +39,7 @@ export async function removeInRounds(
   const replan = planner(source, removal, rounds)
   let { survey, plan } = rounds
   try {
-    for (let before = -1; removal.removed.size > before && plan.chosen.length > 0; ) {
+    for (let before = -1; removal.removed.size > before && plan.chosen.length > 0;) {
       before = removal.removed.size
       await removal.remove(plan.chosen)
       const mayBeMore = plan.gaps.length + survey.cutGroups.size > 0 || rounds.looksAgain

@@ -104,7 +104,7 @@ function findSuccessor(
   routes: readonly Route[],
 ): Pick<Leftover, 'consumer' | 'isGuess'> {
   const seen = new Set<string>()
-  for (let prefix: string | undefined = formerPrefix; prefix !== undefined && !seen.has(prefix); ) {
+  for (let prefix: string | undefined = formerPrefix; prefix !== undefined && !seen.has(prefix);) {
     const id: string = prefix
     seen.add(id)
     const marks = resources.filter(({ logicalId }) => CONSUMER_MARK.exec(logicalId)?.[1] === id)

@@ -197,7 +197,7 @@ describe('outbox local', () => {
     const calendar = (Variables: object) => ({
       Type: 'AWS::Lambda::Function',
       Properties: {
-        Runtime: 'nodejs24.x',
+        Runtime: 'nodejs26.x',
         Handler: 'index.handler',
         Role: 'arn:aws:iam::000000000000:role/any',
         Code: { ZipFile: "exports.handler = async () => new Date('2027-01-31').getDate()" },
@@ -284,7 +284,7 @@ it.each([
     Slow: {
       Type: 'AWS::Lambda::Function',
       Properties: {
-        Runtime: 'nodejs24.x',
+        Runtime: 'nodejs26.x',
         Handler: 'index.handler',
         Timeout: 900,
         Code: { ZipFile: 'exports.handler = () => new Promise((done) => setTimeout(done, 800_000))' },

@@ -65,9 +65,9 @@ it.each([
 })
 
 it.each([
-  ["the app's own queue", { runtime: 'nodejs24.x', hasOwnMapping: true }, true],
+  ["the app's own queue", { runtime: 'nodejs26.x', hasOwnMapping: true }, true],
   ['another language', { runtime: 'python3.13' }, true],
-  ['Node', { runtime: 'nodejs24.x' }, false],
+  ['Node', { runtime: 'nodejs26.x' }, false],
   ['a custom runtime', { runtime: 'provided.al2023' }, false],
   ['a container image', {}, false],
 ])('knows whether to expect other code with %s', (_, consumer, isExpected) => {

@@ -27,7 +27,7 @@ export function setUpTwoServices(
       code: Code.fromAsset(folder),
       handler: 'index.handler',
       environment: { TWO_SERVICES_FUNCTION: name },
-      runtime: Runtime.NODEJS_24_X,
+      runtime: Runtime.NODEJS_26_X,
       timeout: Duration.minutes(1),
     })
   const orders = new TransactionalOutbox(stack, 'Orders', {

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { z } from 'zod'
 import { isPlainObject } from '../../../../lib/util/json.js'
@@ -145,9 +145,9 @@ const fits = (schema: Readonly<Record<string, unknown>>, value: unknown): boolea
   z.fromJSONSchema({ ...schema }).safeParse(value).success
 
 describe('compareSchemas, with random schemas', () => {
-  it('calls a change compatible only if the new values still fit the published schema', () => {
+  it('calls a change compatible only if the new values still fit the published schema', async () => {
     let changed = 0
-    fc.assert(
+    await fc.assert(
       fc.property(cases, ({ published, current, value }) => {
         fc.pre(fits(current, value))
         const changes = compareSchemas(published, current)
@@ -160,8 +160,8 @@ describe('compareSchemas, with random schemas', () => {
     expect(changed).toBeGreaterThan(50)
   })
 
-  it('finds no change between equal schemas', () => {
-    fc.assert(
+  it('finds no change between equal schemas', async () => {
+    await fc.assert(
       fc.property(schemaPairs, ({ current }) => {
         expect(compareSchemas(current, structuredClone(current))).toEqual([])
       }),

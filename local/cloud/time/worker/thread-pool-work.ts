@@ -62,7 +62,7 @@ export class ThreadPoolWork {
       this.#replace(fs, name, (original) => this.#withCallback(original))
       this.#replace(fs.promises, name, (original) => this.#withPromise(original))
     }
-    for (let streams: object = zlib.Gzip.prototype; streams !== Object.prototype; ) {
+    for (let streams: object = zlib.Gzip.prototype; streams !== Object.prototype;) {
       for (const name of ['_transform', '_flush']) {
         if (Object.hasOwn(streams, name))
           this.#replace(streams, name, (original) => this.#withCallback(original))

@@ -52,7 +52,7 @@ export class WorkerTime {
    */
   async whenIdle(looks: () => number, report: (due: number | undefined) => void): Promise<void> {
     this.#report = report
-    for (let seen = 0; this.#report === report; ) {
+    for (let seen = 0; this.#report === report;) {
       await turn()
       await turn()
       const due = this.#timers.earliest()

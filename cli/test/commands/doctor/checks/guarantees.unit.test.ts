@@ -68,7 +68,7 @@ interface Given {
 async function run(check: string, given: Given) {
   const {
     variables = inbox('transaction'),
-    runtime = 'nodejs24.x',
+    runtime = 'nodejs26.x',
     alarms = ofMail(NOTIFYING),
     rules = [],
   } = given

@@ -103,7 +103,7 @@ export class QueueGauges implements MetricSource {
     const { clock, activity } = this.#options
     const { signal } = this.#stopping
     this.#watching = true
-    for (let moving = true; moving; ) {
+    for (let moving = true; moving;) {
       const end = (Math.floor(clock.now() / MINUTE) + 1) * MINUTE
       await clock.sleep(end - clock.now(), signal)
       if (signal.aborted) return

@@ -155,7 +155,7 @@ function insertedItem(tokens: readonly PartiqlToken[]): ReadonlyMap<string, read
   const isStruct = isSymbol(tokens[1], '{') && isSymbol(tokens.at(-1), '}')
   if (!isStruct || afterBrackets(tokens, 1) !== tokens.length) throw notWellFormed()
   const end = tokens.length - 1
-  for (let at = 2; at < end; ) {
+  for (let at = 2; at < end;) {
     const name = tokens[at]
     if (name?.kind !== 'text' || !isSymbol(tokens[at + 1], ':')) throw notWellFormed()
     if (members.has(name.value)) throw notWellFormed(`The member '${name.value}' appears twice`)

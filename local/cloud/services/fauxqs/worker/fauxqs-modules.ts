@@ -120,19 +120,11 @@ export const VALID_TEXT: RegExp = /^[\t\n\r\u0020-\uD7FF\uE000-\uFFFD\u{10000}-\
 /** Makes the emulator accept what SQS accepts: characters beyond 16 bits (emoji), and all queue attributes. */
 export function patchModules({ invalidCharacter, settableAttributes }: FauxqsModules): void {
   invalidCharacter.test = (body) => !VALID_TEXT.test(body)
-  for (const name of [
-    'RedriveAllowPolicy',
-    'SqsManagedSseEnabled',
-    'DeduplicationScope',
-    'FifoThroughputLimit',
-  ])
-    settableAttributes.add(name)
+  for (const name of ['DeduplicationScope', 'FifoThroughputLimit']) settableAttributes.add(name)
 }
 
 /** A message, plus the fields that the emulator does not store. */
 export interface StoredMessage extends SqsMessage {
-  /** The ARN of the queue whose redrive policy moved the message here. A move task returns the message to it. */
-  deadLetterSourceArn?: string
   /** The sender's `AWSTraceHeader`. */
   traceHeader?: string
   /** When the message entered this queue. Milliseconds since the epoch. */

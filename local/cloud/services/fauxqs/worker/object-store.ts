@@ -2,7 +2,7 @@ import type { S3Request, S3Response } from '../worker-message.js'
 import type { FauxqsModules, S3Object, S3Store } from './fauxqs-modules.js'
 import { S3Routes } from './s3-routes.js'
 
-/** Headers that are stored with an object and returned with it. The emulator itself only stores the content type. */
+/** Headers that are stored with an object and returned with it. The emulator loses the encoding of a chunked upload. */
 const STORED_HEADERS = ['content-encoding', 'content-language', 'content-disposition', 'cache-control']
 
 /** A plain bucket name, without a key or a query. */

@@ -24,7 +24,7 @@ export interface FunctionConfiguration extends CodeFolders {
   readonly functionArn: string
   readonly logicalId: string
   readonly handler: string
-  /** `nodejs24.x` */
+  /** `nodejs26.x` */
   readonly runtime: string
   readonly role: string
   readonly description: string
@@ -142,7 +142,5 @@ export function functionVariables(
     AWS_LAMBDA_LOG_FORMAT: logFormat,
     ...(typeof logLevel === 'string' ? { AWS_LAMBDA_LOG_LEVEL: logLevel } : {}),
     ...sdkVariables(access.endpoint, access.region, access.credentialsOf(environmentId)),
-    // Otherwise the SDK would warn about this machine's Node version, which is not the function's runtime.
-    AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED: 'true',
   }
 }

@@ -1,5 +1,5 @@
 import { realpathSync } from 'node:fs'
-import Module, { isBuiltin } from 'node:module'
+import Module, { isBuiltin, type ResolveHookSync, registerHooks } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { RuntimeSettings } from './runtime-message.js'
@@ -10,7 +10,7 @@ interface Places {
   readonly layered?: {
     readonly task: string
     readonly opt: string
-    /** From here Node finds both `nodejs/node22/node_modules` and `nodejs/node_modules`. */
+    /** From here Node finds both `nodejs/node26/node_modules` and `nodejs/node_modules`. */
     readonly packages: string
   }
   readonly sdk: readonly string[]
@@ -25,24 +25,11 @@ interface Attempt {
   readonly within?: string
 }
 
-interface ResolveContext {
-  readonly parentURL: string | undefined
-  readonly conditions: Iterable<string>
-}
-
-type ResolveHook = (
-  specifier: string,
-  context: ResolveContext,
-  next: (specifier: string, context: ResolveContext) => { readonly url: string },
-) => unknown
-
 /**
  * Where to look for a module, in Lambda's order: the function's own packages, its layers, and the runtime's AWS SDK. The
  * project's `node_modules` comes after the layers, although Node would find it first. If the list is empty or every
  * attempt fails, Node resolves the module as usual.
  * https://docs.aws.amazon.com/lambda/latest/dg/nodejs-layers.html
- *
- * This function is also sent to the loader's thread as text, so it must use nothing from outside itself.
  */
 function attemptsFor(specifier: string, parent: string, { layered, sdk }: Places): Attempt[] {
   const inSdk = specifier.startsWith('@aws-sdk/')
@@ -57,11 +44,8 @@ function attemptsFor(specifier: string, parent: string, { layered, sdk }: Places
   return [{ specifier, within: home }, { specifier, from: packages, within: opt }, ...inSdk]
 }
 
-/**
- * Lets `require` and `import` find the function's layers and the AWS SDK.
- * @returns whether `import` now waits for another thread
- */
-export function findModulesAsLambdaDoes({ taskRoot, modules, sdk }: RuntimeSettings): boolean {
+/** Lets `require` and `import` find the function's layers and the AWS SDK. */
+export function findModulesAsLambdaDoes({ taskRoot, modules, sdkFolders }: RuntimeSettings): void {
   const urlOf = (folder: string): string => pathToFileURL(join(folder, '/')).href
   const places: Places = {
     layered: modules && {
@@ -69,18 +53,11 @@ export function findModulesAsLambdaDoes({ taskRoot, modules, sdk }: RuntimeSetti
       opt: urlOf(modules.optRoot),
       packages: urlOf(join(modules.optRoot, 'nodejs', `node${modules.nodeVersion}`)),
     },
-    sdk: sdk.folders.map(urlOf),
+    sdk: sdkFolders.map(urlOf),
   }
   hookRequire(places)
-  if (modules === undefined && !sdk.hooksImport) return false
-  // `import` ignores `NODE_PATH`, so only a hook can redirect it. `registerHooks` exists from Node 22.15 on.
-  const registerHooks: unknown = Reflect.get(Module, 'registerHooks')
-  if (typeof registerHooks === 'function') {
-    registerHooks({ resolve: importHook(places) })
-    return false
-  }
-  hookImportInThread(places)
-  return true
+  // `import` ignores `NODE_PATH`, so only a hook can redirect it.
+  registerHooks({ resolve: importHook(places) })
 }
 
 function hookRequire(places: Places): void {
@@ -104,7 +81,7 @@ function hookRequire(places: Places): void {
   Reflect.set(Module, '_resolveFilename', hooked)
 }
 
-function importHook(places: Places): ResolveHook {
+function importHook(places: Places): ResolveHookSync {
   return (request, context, next) => {
     const { parentURL, conditions } = context
     // Node also calls this hook for `require`, but then ignores a changed `parentURL`.
@@ -123,20 +100,4 @@ function importHook(places: Places): ResolveHook {
     }
     return next(request, { ...context, parentURL })
   }
-}
-
-/** Does what `importHook` does, with the older kind of hook. Node 26 logs a deprecation warning for that kind. */
-function hookImportInThread(places: Places): void {
-  const source = `
-    const attemptsFor = ${attemptsFor}
-    export async function resolve(request, { parentURL, ...context }, next) {
-      for (const { specifier, from = parentURL, within = '' } of attemptsFor(request, parentURL ?? '', ${JSON.stringify(places)})) {
-        try {
-          const found = await next(specifier, { ...context, parentURL: from })
-          if (found.url.startsWith(within)) return found
-        } catch {}
-      }
-      return next(request, { ...context, parentURL })
-    }`
-  Module.register(`data:text/javascript,${encodeURIComponent(source)}`)
 }

@@ -1,5 +1,5 @@
 import { existsSync, realpathSync } from 'node:fs'
-import Module, { isBuiltin } from 'node:module'
+import Module, { isBuiltin, registerHooks } from 'node:module'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
@@ -44,16 +44,12 @@ function watchRequire(onResolved: OnResolved): void {
   Reflect.set(Module, '_resolveFilename', hooked)
 }
 
-/** Works from Node 22.15 on. The older kind of hook would need one more thread for each worker. */
 function watchImport(onResolved: OnResolved): void {
-  const resolve = (
-    specifier: string,
-    context: { readonly parentURL?: string },
-    next: (...args: unknown[]) => { readonly url: string },
-  ): unknown => {
-    const found = next(specifier, context)
-    onResolved(specifier, context.parentURL, found.url)
-    return found
-  }
-  Reflect.get(Module, 'registerHooks')?.({ resolve })
+  registerHooks({
+    resolve: (specifier, context, next) => {
+      const found = next(specifier, context)
+      onResolved(specifier, context.parentURL, found.url)
+      return found
+    },
+  })
 }

@@ -4,7 +4,8 @@ export interface RuntimeSettings {
   readonly taskRoot: string
   /** Absent for a function that has no layers and runs from its asset's folder. */
   readonly modules?: ModuleFolders
-  readonly sdk: RuntimeSdk
+  /** Where to look for the AWS SDK that Lambda's runtime includes. A function gets a package from it if Node finds none. */
+  readonly sdkFolders: readonly string[]
   /** The `Handler` property: `index.handler`, `folder/file.namespace.handler`. */
   readonly handler: string
   readonly functionName: string
@@ -26,16 +27,8 @@ export interface RuntimeSettings {
 export interface ModuleFolders {
   /** Folder of its layers, Lambda's `/opt`. */
   readonly optRoot: string
-  /** The major version of its runtime: `22`. */
+  /** The major version of its runtime: `26`. */
   readonly nodeVersion: string
-}
-
-/** The AWS SDK that Lambda's runtime includes. A function gets a package from it if Node finds none. */
-export interface RuntimeSdk {
-  /** Folders from which to look for it. */
-  readonly folders: readonly string[]
-  /** If false, only `require` looks there, unless the function has `modules`. */
-  readonly hooksImport: boolean
 }
 
 /** From the service to the worker. */

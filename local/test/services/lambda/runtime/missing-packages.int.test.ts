@@ -1,5 +1,4 @@
 import { symlink } from 'node:fs/promises'
-import Module from 'node:module'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { LocalCloud } from '../../../../cloud/index.js'
@@ -47,8 +46,7 @@ it("warns once of each package that a function without layers gets from the proj
   expect(processWarnings().map((warning) => /the package (\S+)/.exec(warning)?.[1])).toEqual([
     'left-out',
     '@shop/prices',
-    // Node 20 has no cheap hook for `import`.
-    ...('registerHooks' in Module ? ['imported'] : []),
+    'imported',
   ])
   expect(cloud.warnings()).toEqual([])
 })
