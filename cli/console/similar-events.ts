@@ -1,4 +1,3 @@
-import { groupBy } from '../../lib/util/collections.js'
 import { type EventLine, isInTrouble, type ListedEvent } from './console-state.js'
 
 /** Fewer events than this are easier to read one by one. */
@@ -19,8 +18,8 @@ export function findFolds<Event extends { readonly causationId?: string }>(
   keyOf: (event: Event) => string | undefined,
 ): ReadonlyMap<Event, readonly Event[]> {
   const folds = new Map<Event, readonly Event[]>()
-  for (const siblings of groupBy(events, ({ causationId }) => causationId).values())
-    for (const [key, group] of groupBy(siblings, keyOf))
+  for (const siblings of Map.groupBy(events, ({ causationId }) => causationId).values())
+    for (const [key, group] of Map.groupBy(siblings, keyOf))
       if (key !== undefined && group.length >= MIN_FOLDED) for (const event of group) folds.set(event, group)
   return folds
 }

@@ -7,7 +7,6 @@
 // A run is completed if it has judged every event up to the present, wherever the checkpoint stays. Any other run still
 // reports the losses that it found. A run that is killed saves nothing, and the next one does its work.
 
-import { groupBy } from '../../lib/util/collections.js'
 import { errorLine } from '../commands/errors.js'
 import { aggregateWord, outboxCommand } from '../commands/printed-command.js'
 import { parseRetention, type Span } from '../commands/shared/rows/retention-periods.js'
@@ -153,7 +152,7 @@ function describeUnscanned({ from, to }: Span): string {
 
 /** `verify --resend` may not send these, because it cannot prove their loss any more. */
 function describeEarlierLosses(losses: readonly EarlierLoss[]): string[] {
-  return [...groupBy(losses, ({ consumer }) => consumer)].flatMap(([consumer, own]) => [
+  return [...Map.groupBy(losses, ({ consumer }) => consumer)].flatMap(([consumer, own]) => [
     `${consumer} still has no trace of ${plural(own.length, 'event')} that an earlier run found missing. One that is still being retried needs nothing. Otherwise try --resend once the queue is quiet. If that does not list an event, drop it if its effect exists, or else send it:`,
     ...own
       .slice(0, MAX_LISTED)

@@ -12,7 +12,6 @@ import { eventTime } from '../event/event-time.js'
 import { archivePrefix } from '../store/layout.js'
 import type { RowIdentity } from '../store/row.js'
 import { type Clock, systemClock } from '../util/clock.js'
-import { groupBy } from '../util/collections.js'
 import { isPlainObject } from '../util/json.js'
 import { hourPrefix, parseKey } from './archived-event.js'
 import { ageTag } from './object-age.js'
@@ -131,7 +130,7 @@ export class ArchiveEraser {
 
   constructor(options: ArchiveEraserOptions) {
     this.#options = options
-    this.#byId = groupBy(options.aggregates, ({ aggregateId }) => aggregateId)
+    this.#byId = Map.groupBy(options.aggregates, ({ aggregateId }) => aggregateId)
   }
 
   /** Changes nothing. @throws the SDK's error when the bucket cannot be listed */

@@ -7,7 +7,6 @@
  * Without it, the events are `held`. The reasons are in docs/decisions/0006-whole-call-failures.md.
  */
 import type { SendError, SendResult } from '../destination/event-destination.js'
-import { groupBy } from '../util/collections.js'
 import {
   behindFailures,
   type Followers,
@@ -143,7 +142,9 @@ export async function sendCall<Event>(
    */
   function queueParts(part: readonly Event[], ifUnsent: Outcome | undefined): void {
     const groups =
-      followers === 'queue-behind' ? [...groupBy(part, aggregateOf).values()] : part.map((event) => [event])
+      followers === 'queue-behind'
+        ? [...Map.groupBy(part, aggregateOf).values()]
+        : part.map((event) => [event])
     if (groups.length > 1) parts.push(...split(groups).map((some) => ({ events: some.flat(), ifUnsent })))
     else parts.unshift(...split(part).map((some) => ({ events: some, ifUnsent })))
   }

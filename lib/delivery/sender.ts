@@ -5,7 +5,7 @@ import type {
   SendResult,
 } from '../destination/event-destination.js'
 import type { Clock } from '../util/clock.js'
-import { chunk, groupBy, mapConcurrently } from '../util/collections.js'
+import { chunk, mapConcurrently } from '../util/collections.js'
 import { sendCall } from './call.js'
 import { behindFailures, type Followers, isRetriedLater, OUT_OF_TIME, type Outcome } from './outcome.js'
 import { aggregateOfRow, type PendingRow } from './pending-row.js'
@@ -82,7 +82,7 @@ export class Sender {
     let waiting = rows.filter(({ validationError }) => validationError === undefined)
     for (let tries = 1; ; tries += 1) {
       run.outage = undefined
-      const lanes = packLanes([...groupBy(waiting, aggregateOfRow).values()], this.#limits())
+      const lanes = packLanes([...Map.groupBy(waiting, aggregateOfRow).values()], this.#limits())
       await mapConcurrently(lanes, (lane) => this.#runLane(lane, run, time), {
         concurrency: CONCURRENT_CALLS,
       })

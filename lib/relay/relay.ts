@@ -15,7 +15,7 @@ import { keyText, type RowIdentity } from '../store/row.js'
 import { METRIC } from '../telemetry/names.js'
 import type { TelemetrySink } from '../telemetry/sink.js'
 import type { Clock, InvocationContext } from '../util/clock.js'
-import { groupBy, mapConcurrently } from '../util/collections.js'
+import { mapConcurrently } from '../util/collections.js'
 import { readRecord, type Triage, triage } from './triage.js'
 
 export interface RelayOptions {
@@ -202,7 +202,7 @@ export class Relay {
 /** Splits the rows into parts that one lookup can read. An aggregate is never split, so that it stays in order. */
 function partsOf(rows: readonly PendingRow[]): PendingRow[][] {
   const parts: PendingRow[][] = []
-  for (const aggregate of groupBy(rows, aggregateOfRow).values()) {
+  for (const aggregate of Map.groupBy(rows, aggregateOfRow).values()) {
     const last = parts.at(-1)
     if (last !== undefined && last.length + aggregate.length <= BATCH_GET_MAX_KEYS) last.push(...aggregate)
     else parts.push(aggregate)

@@ -1,17 +1,5 @@
 import pMap from 'p-map'
 
-/** Groups items by key, and keeps their order within each group. It replaces `Map.groupBy`, which Node 20 lacks. */
-export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    const group = groups.get(key)
-    if (group === undefined) groups.set(key, [item])
-    else group.push(item)
-  }
-  return groups
-}
-
 /**
  * Sorts the items of each group, using only the positions that the group already has in the list. An item without a
  * group stays where it is.
@@ -21,7 +9,7 @@ export function sortWithinGroups<Item>(
   groupOf: (item: Item) => string | undefined,
   compare: (a: Item, b: Item) => number,
 ): Item[] {
-  const groups = groupBy(items, groupOf)
+  const groups = Map.groupBy(items, groupOf)
   groups.delete(undefined)
   for (const group of groups.values()) group.sort(compare).reverse()
   return items.map((item) => groups.get(groupOf(item))?.pop() ?? item)

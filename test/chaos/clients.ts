@@ -1,6 +1,5 @@
 import pMap from 'p-map'
 import type { LocalCloud } from 'serverless-outbox/local'
-import { groupBy } from '../../lib/util/collections.js'
 import type { BrokenRow, PlannedWrite, WriteRequest, WriteResponse } from './protocol.js'
 import { FUNCTIONS } from './stack.js'
 
@@ -48,7 +47,7 @@ export class WriterClients {
    */
   async write(writes: readonly PlannedWrite[]): Promise<BrokenRow[]> {
     // Concurrent transactions on the same account would conflict.
-    const byAccount = groupBy(writes, ({ aggregateId }) => aggregateId)
+    const byAccount = Map.groupBy(writes, ({ aggregateId }) => aggregateId)
     const written = await pMap(byAccount.values(), (ofAccount) => this.#writeInSequence(ofAccount), {
       concurrency: CONCURRENT_ACCOUNTS,
     })

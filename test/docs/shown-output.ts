@@ -38,12 +38,12 @@ export function findShown(
   let pattern = ''
   let end = 0
   for (const { 0: text, index, ...groups } of shown.matchAll(VARYING)) {
-    pattern += escaped(shown.slice(end, index))
+    pattern += RegExp.escape(shown.slice(end, index))
     end = index + text.length
     const [, real] = CHANGING.find((_, place) => groups[place + 1] !== undefined) ?? []
     pattern += real ?? namePattern(text, captured, names)
   }
-  pattern += escaped(shown.slice(end))
+  pattern += RegExp.escape(shown.slice(end))
   // A long-running command can print other lines in between, such as a heartbeat.
   const between = pattern.replaceAll('\n', '\\n(?:.*\\n)*?')
   const match = (isComplete ? new RegExp(`^${pattern}$`) : new RegExp(`^${between}`, 'm')).exec(output)
@@ -55,13 +55,9 @@ export function findShown(
 /** Returns a pattern for the real name. If that is not known yet, the pattern captures it, and `shown` is added to `captured`. */
 function namePattern(shown: string, captured: string[], names: ReadonlyMap<string, string>): string {
   const known = names.get(shown)
-  if (known !== undefined) return escaped(known)
+  if (known !== undefined) return RegExp.escape(known)
   const place = captured.indexOf(shown)
   if (place !== -1) return `\\${place + 1}`
   captured.push(shown)
   return `(${NAME.source})`
-}
-
-function escaped(text: string): string {
-  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 }

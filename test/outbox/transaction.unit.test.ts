@@ -81,7 +81,7 @@ describe('the end of a transaction', () => {
 
   it('makes `enqueue` throw in work that was not awaited', async () => {
     const { outbox } = setUpOutbox()
-    const gate = deferred()
+    const gate = Promise.withResolvers<void>()
     let late: Promise<unknown> = Promise.resolve()
     await outbox.transact(() => {
       late = gate.promise.then(() => outbox.enqueue(event))
@@ -123,11 +123,3 @@ describe('a batch', () => {
     )
   })
 })
-
-function deferred(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let resolve: () => void = () => undefined
-  const promise = new Promise<void>((done) => {
-    resolve = done
-  })
-  return { promise, resolve }
-}

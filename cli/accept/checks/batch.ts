@@ -129,7 +129,7 @@ async function deliver(context: CheckContext, bodies: readonly string[]): Promis
     const finished = new Set(all.flatMap((report) => report.finished))
     return {
       reports: all.filter((report) => report.finished.some((id) => ids.has(id))),
-      unfinished: [...ids].filter((id) => !finished.has(id)).length,
+      unfinished: ids.difference(finished).size,
     }
   }
   return poll(context, LATER, read, ({ unfinished }) => unfinished === 0)

@@ -1,6 +1,6 @@
 import { InboxStore } from '../../../lib/consumer/inbox/inbox-store.js'
 import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/message/order.js'
-import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
 import { outboxCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -58,7 +58,7 @@ export async function neededSkips(
         })),
     )
   }
-  const skips = await mapConcurrently([...groupBy(gone, aggregateOf)], skipsOf, {
+  const skips = await mapConcurrently([...Map.groupBy(gone, aggregateOf)], skipsOf, {
     concurrency: CONCURRENT_AGGREGATES,
   })
   return skips.flat()

@@ -1,7 +1,6 @@
 // Erases the places in the order in which an event moves, so an event that moves on meanwhile is still found. Only the
 // consumers of unlisted sources come earlier, because a failure there keeps events in the table and the archive (`kept-events.ts`).
 
-import { groupBy } from '../../../lib/util/collections.js'
 import type { Feedback } from '../operation.js'
 import { searchConsumers } from './consumer-places.js'
 import { type Context, whyFailed } from './erasure.js'
@@ -65,7 +64,7 @@ async function eraseConsumers(
   feedback: Feedback,
 ): Promise<Finding[]> {
   const erased: Finding[] = []
-  for (const ofConsumer of groupBy(findings, ({ look, place }) => look?.source ?? place).values()) {
+  for (const ofConsumer of Map.groupBy(findings, ({ look, place }) => look?.source ?? place).values()) {
     const work: Work = () => eraseLetters(context, ofConsumer, isAwaited, feedback)
     erased.push(...(await runStep(context, ofConsumer, work, feedback)))
   }

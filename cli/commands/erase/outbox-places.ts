@@ -6,7 +6,6 @@ import { errorName } from '../../../lib/errors.js'
 import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
 import { dueBy, keyAttributes, type RowIdentity, rowKey } from '../../../lib/store/row.js'
-import { groupBy } from '../../../lib/util/collections.js'
 import type { AggregateName } from '../arguments.js'
 import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
@@ -40,7 +39,7 @@ export interface TableFinding extends Finding {
 export async function searchTable(context: Context, aggregate: AggregateName): Promise<TableFinding> {
   const { events: rows, gaps } = await readRows(context, aggregate)
   const waiting = rows.filter(({ status }) => status !== 'published')
-  const undelivered = [...groupBy(waiting, ({ status }) => status)].map(([status, some]) =>
+  const undelivered = [...Map.groupBy(waiting, ({ status }) => status)].map(([status, some]) =>
     plural(some.length, `${status} event`),
   )
   const states = await readStates(context, aggregate, rows)

@@ -1,4 +1,3 @@
-import { groupBy } from '../../../lib/util/collections.js'
 import type { AggregateName } from '../arguments.js'
 import { type Letter, letterId } from '../shared/consumers/letter.js'
 import { takesOnlySources } from '../shared/deployment/sources.js'
@@ -48,7 +47,7 @@ export function whoseLetters(
       ours.push(letter)
     else doubtful.push({ id, why: `its source is ${source ?? 'unknown'}` })
   }
-  const doubts = [...groupBy(doubtful, ({ why }) => why)].map(
+  const doubts = [...Map.groupBy(doubtful, ({ why }) => why)].map(
     ([why, some]) =>
       `a dead letter is left if ${why}. Redrive or drop ${listFirst(some.map(({ id }) => id))}`,
   )

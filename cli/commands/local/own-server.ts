@@ -26,7 +26,7 @@ export class OwnServer {
   readonly ended: Promise<void>
   readonly #options: OwnServerOptions
   readonly #terminal: Terminal
-  #onEnded = (): void => {}
+  readonly #ending = Promise.withResolvers<void>()
   #running: { readonly group: ProcessGroup; readonly variables: Record<string, string> } | undefined
   #leftOut = ''
   #exitCode: number | undefined
@@ -34,9 +34,7 @@ export class OwnServer {
   constructor(options: OwnServerOptions, terminal: Terminal) {
     this.#options = options
     this.#terminal = terminal
-    this.ended = new Promise((resolve) => {
-      this.#onEnded = resolve
-    })
+    this.ended = this.#ending.promise
   }
 
   /** Set once `ended` has resolved. */
@@ -116,6 +114,6 @@ export class OwnServer {
   #end(exitCode: number, message: string): void {
     this.#exitCode = exitCode
     this.#terminal.error(message)
-    this.#onEnded()
+    this.#ending.resolve()
   }
 }

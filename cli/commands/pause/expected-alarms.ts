@@ -1,6 +1,5 @@
 // Names the alarms that a pause causes. An app can have all alarms, the recommended ones or none, so this reads which exist.
 
-import { groupBy } from '../../../lib/util/collections.js'
 import { monitoredName } from '../shared/aws/find-outbox.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
@@ -52,7 +51,7 @@ export function describeExpectedAlarms(
   if (alarmNames === null)
     return [`Cannot read the alarms. If you have ${reminder.name}, it ${reminder.when}.`]
   const exists = ({ name }: ExpectedAlarm): boolean => alarmNames.some((one) => one.endsWith(`-${name}`))
-  const lines = [...groupBy(EXPECTED[paused].filter(exists), ({ when }) => when)].map(([when, some]) => {
+  const lines = [...Map.groupBy(EXPECTED[paused].filter(exists), ({ when }) => when)].map(([when, some]) => {
     const names = new Intl.ListFormat('en-GB').format(some.map(({ name }) => name))
     return `The ${some.length === 1 ? 'alarm' : 'alarms'} ${names} ${when}.`
   })

@@ -1,4 +1,4 @@
-import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
 import { inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import type { DeadLetters } from '../shared/consumers/dead-letters.js'
@@ -27,7 +27,7 @@ export async function ofEarlierLives(
   options: RedriveOptions,
 ): Promise<Skipped[]> {
   if (consumer.hasHold !== true || options.force === true) return []
-  const others = groupBy(all, aggregateOf)
+  const others = Map.groupBy(all, aggregateOf)
   const check = async (letters: readonly Letter[]): Promise<Skipped[]> => {
     const [first] = letters
     const { aggregateType, aggregateId } = first?.shown ?? {}
@@ -44,7 +44,7 @@ export async function ofEarlierLives(
   }
   const versioned = found.filter(({ position }) => position !== undefined)
   const skipped = await mapConcurrently(
-    [...groupBy(versioned, aggregateOf).values()],
+    [...Map.groupBy(versioned, aggregateOf).values()],
     (letters) =>
       check(letters).catch((error: unknown) => {
         const cause = explainReadError(error, options, 'outbox.grantOperate')

@@ -1,6 +1,6 @@
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
-import { groupBy, sortWithinGroups } from '../../../lib/util/collections.js'
+import { sortWithinGroups } from '../../../lib/util/collections.js'
 import { dueTime } from '../shared/events/due-time.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
 import type { EventFacts } from '../shared/outcomes/outcome.js'
@@ -37,7 +37,7 @@ export function aggregateKey({ aggregateType, aggregateId }: Aggregate): string 
 
 /** Oldest first. Writers' clocks differ, so the versions decide within an aggregate. */
 export function sortForSending<One extends { readonly event: CheckedEvent }>(items: readonly One[]): One[] {
-  const histories = groupBy(
+  const histories = Map.groupBy(
     items.map(({ event }) => event),
     aggregateKey,
   ).values()

@@ -4,7 +4,7 @@ import { MAX_SCANNED, pendingSince, UNPUBLISHED_OWNERS } from '../../../lib/stor
 import { DEAD_OWNERS, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { IndexEntry, OwnerIndex } from '../../../lib/store/owner-index.js'
 import { fenceTime, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
-import { groupBy, mapConcurrently } from '../../../lib/util/collections.js'
+import { mapConcurrently } from '../../../lib/util/collections.js'
 import { inlineCommand } from '../printed-command.js'
 import { plural } from '../text.js'
 
@@ -26,7 +26,7 @@ export async function findUnpublishedGaps(
       (pendingSince(entry) ?? fenceTime(entry.due)) <
       Math.min(until, now - OVERDUE_AFTER_MS[readStatus(entry)]),
   )
-  return [...groupBy(overdue, readStatus)].map(
+  return [...Map.groupBy(overdue, readStatus)].map(
     ([status, { length }]) =>
       `At least ${plural(length, 'overdue event')} that the outbox has not published: see ${inlineCommand(`list --status ${status}`)}.`,
   )

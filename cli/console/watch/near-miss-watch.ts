@@ -1,7 +1,6 @@
 import { parseSources } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { HEARTBEAT } from '../../../lib/telemetry/names.js'
-import { groupBy } from '../../../lib/util/collections.js'
 import type { BusEvent } from '../../../local/cloud/index.js'
 import type { AwsClients } from '../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../commands/shared/aws/find-outbox.js'
@@ -31,7 +30,7 @@ export class NearMissWatch {
   async follow(clients: AwsClients, outboxes: readonly OutboxResources[]): Promise<void> {
     const account = createAccount(clients)
     const buses = new Map<string, ListenedBus>()
-    for (const [arn, onBus] of groupBy(outboxes, ({ eventBusArn = '' }) => eventBusArn)) {
+    for (const [arn, onBus] of Map.groupBy(outboxes, ({ eventBusArn = '' }) => eventBusArn)) {
       const sources = onBus.flatMap(({ environment }) => parseSources(environment))
       const events = sources.map((source) => ({ source }))
       const rules = await withTargets(await readListeningRules(account, arn, events))

@@ -9,7 +9,6 @@ import {
   type PrincipalPolicyFragment,
 } from 'aws-cdk-lib/aws-iam'
 import { DependencyGroup } from 'constructs'
-import { groupBy } from '../../util/collections.js'
 import { deployedSize } from '../limits/deployed-size.js'
 import { member } from '../synth/final-values.js'
 
@@ -65,7 +64,7 @@ export class Rights implements IPrincipal {
       used += this.#characters(right, last)
       last.push(right)
     }
-    return documents.map((rights) => [...groupBy(rights, kindOf).values()].map(statementOf))
+    return documents.map((rights) => [...Map.groupBy(rights, kindOf).values()].map(statementOf))
   }
 
   /** Without the actions that are allowed on every resource anyway. */

@@ -1,6 +1,5 @@
 // The goal of this part: each committed event is handled, or on its way, or something leads an operator to it.
 
-import { groupBy } from '../../../lib/util/collections.js'
 import { countMismatch, describeProblem } from '../outbox/checks.js'
 import { CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 
@@ -181,11 +180,14 @@ export class Judge {
 }
 
 function byEvent(effects: readonly Effect[]): Map<string, Effect[]> {
-  return groupBy(effects, ({ eventId }) => eventId)
+  return Map.groupBy(effects, ({ eventId }) => eventId)
 }
 
 function describeWaiting(what: string, waiting: readonly Waiting[]): string[] {
-  const groups = groupBy(waiting, ({ consumer, place }) => `for ${consumer} ${what} ${describePlace(place)}`)
+  const groups = Map.groupBy(
+    waiting,
+    ({ consumer, place }) => `for ${consumer} ${what} ${describePlace(place)}`,
+  )
   return [...groups].flatMap(([text, group]) =>
     describeProblem(
       text,

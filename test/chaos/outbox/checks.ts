@@ -1,5 +1,3 @@
-import { groupBy } from '../../../lib/util/collections.js'
-
 /** One invocation of the relay or the sweeper, as the gateway saw it. */
 export interface ObservedInvocation {
   /** Positions in the run's sequence of invocation starts and ends. They show order, not time. */
@@ -88,7 +86,7 @@ const MAX_NAMED = 3
 /** Compares the events that arrived with those that were committed. */
 export function checkOutbox(observations: Observations, expected: Expected): OutboxReport {
   const { committed, arrivals, notices, inDeadLetterQueue, invocations, kills, repeats } = observations
-  const arrivalsOf = groupBy(arrivals, ({ eventId }) => eventId)
+  const arrivalsOf = Map.groupBy(arrivals, ({ eventId }) => eventId)
   const ids = [...committed.keys()]
   const lost = ids.filter((eventId) => !arrivalsOf.has(eventId) && !inDeadLetterQueue.has(eventId))
   const phantom = [...arrivalsOf.keys()].filter((eventId) => !committed.has(eventId))
@@ -131,7 +129,7 @@ export function checkOutbox(observations: Observations, expected: Expected): Out
 
 /** The keys of the requests for which any response differs from the events that were committed under that key. */
 function requestsNotOnce({ committed, answers }: Observations): string[] {
-  const effects = groupBy(
+  const effects = Map.groupBy(
     [...committed],
     ([, { detail }]) => /"correlationId":"([^"]*)"/.exec(detail)?.[1] ?? '',
   )

@@ -2,7 +2,6 @@ import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
 import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
-import { groupBy } from '../../../../lib/util/collections.js'
 import { inlineCommand } from '../../printed-command.js'
 import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
@@ -25,7 +24,7 @@ export const foreignRegions: Check = {
   run: async ({ sample, table, region }) => {
     const { entries, lookedAt, isComplete } = await sample()
     const { Replicas = [] } = await table()
-    const byRegion = groupBy(entries, ({ shard }) => regionIn(shard) ?? region)
+    const byRegion = Map.groupBy(entries, ({ shard }) => regionIn(shard) ?? region)
     const alive = new Set(
       Replicas.filter(({ ReplicaStatus: status = 'ACTIVE' }) => ALIVE.has(status)).map(
         ({ RegionName }) => RegionName,

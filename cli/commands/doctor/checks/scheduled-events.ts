@@ -4,7 +4,6 @@
 import { eventTime } from '../../../../lib/event/event-time.js'
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { keyAttributes, rowIdentity, shardKey } from '../../../../lib/store/row.js'
-import { groupBy } from '../../../../lib/util/collections.js'
 import { detailOf } from '../../../replay/row-source.js'
 import { inlineCommand } from '../../printed-command.js'
 import { getItems } from '../../shared/aws/get-items.js'
@@ -72,7 +71,7 @@ async function sampleScheduledEvents(context: DoctorContext): Promise<ScheduledE
 /** Returns one warning for each event type. */
 export function warnOfMissedEvents(subscription: Subscription, events: readonly ScheduledEvent[]): Answer[] {
   const missed = events.filter((event) => usedToTake(subscription, event) && !takesNow(subscription, event))
-  return [...groupBy(missed, ({ type }) => type)].map(([type, { length }]) =>
+  return [...Map.groupBy(missed, ({ type }) => type)].map(([type, { length }]) =>
     warning(
       `${subscription.name} no longer takes at least ${plural(length, 'scheduled event')} of the type ${type}. No alarm will report the loss`,
       `if it still needs them, give it back their event definition, handler and filter, until ${inlineCommand(`list --status scheduled --type ${shellWord(type)}`)} no longer shows them`,

@@ -7,7 +7,6 @@
 // A pattern is compiled into alternatives, one for each combination of its `$or` branches. An event matches the pattern
 // if it matches every field of some alternative.
 
-import { groupBy } from '../../../../lib/util/collections.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
 import { entryTest, every, type Match, some, type Test, UNDECIDED } from './pattern-operators.js'
 
@@ -139,7 +138,7 @@ export function expandAlternatives(pattern: unknown, path: readonly string[]): C
 }
 
 function compileFields(conditions: readonly Condition[]): CompiledField[] {
-  const byField = groupBy(conditions, ({ path }) => path[0] ?? '')
+  const byField = Map.groupBy(conditions, ({ path }) => path[0] ?? '')
   return [...byField].map(([name, onField]) => ({ name, test: compileField(onField) }))
 }
 

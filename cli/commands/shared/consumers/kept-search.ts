@@ -1,5 +1,5 @@
 import { type KeptLetter, parseKeptKey, tagOf } from '../../../../lib/dead-letter/kept-letter.js'
-import { chunk, groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
+import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
 import { noteDenial } from '../../denied-reads.js'
 import type { EventFilters } from '../../filter-options.js'
 import { possibleIds } from '../rows/event-ids.js'
@@ -139,7 +139,7 @@ function neighbourFilter(letters: readonly Letter[]): (key: string) => boolean {
 
 /** A letter has two objects if the keepers of two releases have each moved it. */
 function joined(letters: readonly Letter[]): Letter[] {
-  return [...groupBy(letters, ({ shown }) => shown.messageId).values()].flatMap(([first, ...twins]) => {
+  return [...Map.groupBy(letters, ({ shown }) => shown.messageId).values()].flatMap(([first, ...twins]) => {
     if (first === undefined) return []
     return twins.length === 0 ? first : { ...first, twinKeys: twins.flatMap(({ key }) => key ?? []) }
   })

@@ -3,7 +3,7 @@
 
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { parseSources } from '../../../../lib/environment.js'
-import { groupBy, mapConcurrently } from '../../../../lib/util/collections.js'
+import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import type { Subscriber } from '../aws/custom-bus.js'
 import { requireResource } from '../aws/find-outbox.js'
@@ -56,7 +56,7 @@ export async function findSubscribedRoutes(
     ...(await findByRules(deployment, sources ?? [])),
     ...(await findBySubscribers(deployment, sources ?? [])),
   ].sort((a, b) => a.name.localeCompare(b.name))
-  const byQueue = groupBy(
+  const byQueue = Map.groupBy(
     found.filter((one) => 'queueArn' in one),
     ({ queueArn }) => queueArn,
   )

@@ -43,5 +43,5 @@ export async function namedRows(
   const meant = new Set(meantIds(typed, (id) => existing.has(id)))
   const rows = found.filter((row) => meant.has(row.identity.eventId) && row.status === (status ?? row.status))
   const chosen = new Set(rows.map(({ identity }) => identity.eventId))
-  return { rows, missing: [...meant].filter((id) => !chosen.has(id)) }
+  return { rows, missing: [...meant.difference(chosen)] }
 }

@@ -12,7 +12,7 @@ function lastPart(path: string): string {
 /** The share of letter pairs that both texts have, from 0 to 1. */
 function overlap(first: string, second: string): number {
   const [a, b] = [pairsOf(first), pairsOf(second)]
-  return [...a].filter((pair) => b.has(pair)).length / Math.max(a.size, b.size, 1)
+  return a.intersection(b).size / Math.max(a.size, b.size, 1)
 }
 
 function pairsOf(text: string): ReadonlySet<string> {
