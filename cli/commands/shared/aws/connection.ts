@@ -1,7 +1,7 @@
-import type { ClientRequest } from 'node:http'
-import { isIPv6, type Socket } from 'node:net'
-import { connect as connectTls } from 'node:tls'
-import { HttpsProxyAgent } from 'https-proxy-agent'
+import { Agent, type RequestOptions } from 'node:https'
+import { isIPv6 } from 'node:net'
+import type { Duplex } from 'node:stream'
+import { callbackify } from 'node:util'
 import { getProxyForUrl } from 'proxy-from-env'
 import { CliError, certificateFix } from '../../errors.js'
 import { isHttpUrl } from '../../input-text.js'
@@ -67,52 +67,52 @@ function isEncoded(login: string): boolean {
   }
 }
 
-type Destination = Parameters<HttpsProxyAgent<string>['connect']>[1]
+type OnConnected = (error: Error | null, socket: Duplex) => void
+
+/** What Node reports for a tunnel. It has a `statusCode` if the proxy has refused. */
+type TunnelError = NodeJS.ErrnoException & { readonly statusCode?: number }
 
 /** Decides for each connection whether it goes through the proxy, and names the proxy if that fails. */
-class ProxyAgent extends HttpsProxyAgent<string> {
+class ProxyAgent extends Agent {
   readonly #proxy: string
   readonly #timeout: number
 
   constructor(proxy: string, timeout: number) {
-    // A malformed proxy is reported in `connect`, because a command may not need it at all.
-    super('http://proxy.invalid', { keepAlive: true })
+    super({ keepAlive: true })
     this.#proxy = proxy
     this.#timeout = timeout
   }
 
-  /** The base class guesses this from the call stack, and a wrong guess keeps it from reusing connections. */
-  override isSecureEndpoint(): boolean {
-    return true
+  override createConnection(options: RequestOptions, done: OnConnected): Duplex | null | undefined {
+    if (bypassesProxy(options.host ?? '', Number(options.port))) return super.createConnection(options, done)
+    callbackify(() => this.#openTunnel(options))(done)
+    return undefined
   }
 
-  override async connect(request: ClientRequest, destination: Destination): Promise<Socket> {
-    const { host = '', port } = destination
-    if (bypassesProxy(host, port)) return connectTls(destination)
+  /** A malformed proxy is only reported here, because a command may not need it at all. */
+  async #openTunnel(options: RequestOptions): Promise<Duplex> {
     const url = proxyUrl(this.#proxy)
+    const { promise, resolve, reject } = Promise.withResolvers<Duplex>()
+    const toProxy = new Agent({ keepAlive: true, proxyEnv: { HTTPS_PROXY: url.href } }).createConnection(
+      options,
+      (error, socket) => (error ? reject(error) : resolve(socket)),
+    )
     // The SDK's time-out fails the request, but cannot close a connection that it was never given.
-    const timeUp = new AbortController()
-    const timer = setTimeout(() => timeUp.abort(), this.#timeout)
-    const tunnel = new HttpsProxyAgent(url, { keepAlive: true, signal: timeUp.signal })
-    // The SDK retries by `code`. The message leaves out the proxy's password.
-    const failure = (code: string): CliError =>
-      Object.assign(
-        new CliError(
-          `Cannot reach ${host} through the proxy ${tunnel.proxy.host} (${code}): ${certificateFix(code) ?? 'check HTTPS_PROXY and NO_PROXY'}`,
-        ),
-        { code },
-      )
-    let status: number | undefined
-    request.once('proxyConnect', ({ statusCode }: { readonly statusCode: number }) => {
-      status = statusCode
-    })
-    const socket = await tunnel
-      .connect(request, destination)
-      .catch(({ code = 'ECONNRESET' }: NodeJS.ErrnoException) => {
-        throw failure(timeUp.signal.aborted ? 'ETIMEDOUT' : code)
+    const timer = setTimeout(() => reject({ code: 'ETIMEDOUT' }), this.#timeout)
+    return promise
+      .catch((error: TunnelError) => {
+        toProxy?.destroy()
+        throw tunnelFailure(options.host ?? '', url, error)
       })
       .finally(() => clearTimeout(timer))
-    if (status !== 200) throw failure(`status ${status}`)
-    return socket
   }
+}
+
+/** Node's own message has the proxy's password. The SDK retries by `code`, also if the proxy has only hung up. */
+function tunnelFailure(host: string, proxy: URL, { statusCode, code: reported }: TunnelError): CliError {
+  const ofConnection = reported === undefined || reported === 'ERR_PROXY_TUNNEL' ? 'ECONNRESET' : reported
+  const code = statusCode === undefined ? ofConnection : `status ${statusCode}`
+  const fix = certificateFix(code) ?? 'check HTTPS_PROXY and NO_PROXY'
+  const message = `Cannot reach ${host} through the proxy ${proxy.host} (${code}): ${fix}`
+  return Object.assign(new CliError(message), { code })
 }

@@ -75,15 +75,29 @@ it('names a proxy that refuses the connection', async () => {
   expect((await runCli(STATUS)).error).toContain(`through the proxy ${address} (ECONNREFUSED)`)
 })
 
+it('tries again if the proxy hangs up, and leaves its password out of the error message', async () => {
+  const { tunnels, address } = await startProxy((socket) => void socket.end(), 'http://kim:s%40cret@')
+  const { error } = await runCli(STATUS)
+  expect(tunnels.length).toBeGreaterThan(1)
+  expect(error).toContain(`through the proxy ${address} (ECONNRESET)`)
+  expect(error).not.toContain('cret')
+})
+
 it('rejects a SOCKS proxy instead of bypassing it', async () => {
   const { tunnels } = await startProxy(refuse, 'socks5://')
   expect((await runCli(STATUS)).error).toContain('Expected HTTPS_PROXY to be an HTTP proxy')
   expect(tunnels).toEqual([])
 })
 
-it('closes the connection to a proxy that never responds, so that the process can exit', async () => {
+it.each([
+  ['never responds', ''],
+  ['opens a tunnel in which nobody responds', 'HTTP/1.1 200 OK\r\n\r\n'],
+])('closes the connection to a proxy that %s, so that the process can exit', async (_, response) => {
   const hangUps: Promise<unknown>[] = []
-  await startProxy((socket) => void hangUps.push(once(socket.resume(), 'end')))
+  await startProxy((socket) => {
+    socket.write(response)
+    hangUps.push(once(socket.resume(), 'end'))
+  })
   const clients = awsClients(
     { region: 'us-east-1' },
     { connectionTimeout: 200, requestTimeout: 5_000, socketTimeout: 5_000 },
