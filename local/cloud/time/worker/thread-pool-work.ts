@@ -28,7 +28,9 @@ const WITH_CALLBACK = [
 ] as const
 
 /** An operation that ends by itself has a synchronous form too. That leaves out watchers and streams. */
-const FILE_OPERATIONS = Object.keys(fs).filter((name) => `${name}Sync` in fs)
+function operationsOf(module: object): string[] {
+  return Object.keys(module).filter((name) => `${name}Sync` in module)
+}
 
 /**
  * Whether an argument is a stream to write, or has a `filter` for `cp`. Such a call is not counted, because it may only be
@@ -40,7 +42,7 @@ function runsCallersCode(argument: unknown): boolean {
 
 /**
  * Counts the work in other threads that `process.getActiveResourcesInfo` does not show: compression, cryptography, compiling
- * WebAssembly and, on Node 26, some file operations. It wraps those functions, because hooks on every asynchronous resource
+ * WebAssembly and some file operations. It wraps those functions, because hooks on every asynchronous resource
  * would make each of the function's promises ten times slower.
  */
 export class ThreadPoolWork {
@@ -58,10 +60,13 @@ export class ThreadPoolWork {
     }
     for (const name of ['compile', 'instantiate'])
       this.#replace(Reflect.get(globalThis, 'WebAssembly'), name, (original) => this.#withPromise(original))
-    for (const name of FILE_OPERATIONS) {
+    for (const name of operationsOf(fs)) {
       this.#replace(fs, name, (original) => this.#withCallback(original))
       this.#replace(fs.promises, name, (original) => this.#withPromise(original))
     }
+    // `gzip` and its like bypass their stream's `_transform`.
+    for (const name of operationsOf(zlib))
+      this.#replace(zlib, name, (original) => this.#withCallback(original))
     for (let streams: object = zlib.Gzip.prototype; streams !== Object.prototype;) {
       for (const name of ['_transform', '_flush']) {
         if (Object.hasOwn(streams, name))
