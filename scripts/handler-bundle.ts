@@ -49,7 +49,6 @@ export async function handlerBundle(root: string, entryPoint: string): Promise<H
     metafile: true,
     platform: 'node',
     format: 'esm',
-    // The local cloud runs the same bundle on the developer's Node, which may be as old as version 20.
     target: 'node26',
     // The SDK is bundled, because the version in Lambda's runtime changes without notice.
     packages: 'bundle',

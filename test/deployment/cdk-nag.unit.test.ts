@@ -75,13 +75,16 @@ describe.each(deployments)('cdk-nag on $name', ({ name, findings, all, isOurs })
   })
 })
 
+/** These find nothing until the CDK knows a newer runtime. An app's synth must not fail on that day. */
+const LATEST_RUNTIME = ['AwsSolutions-L1', 'Serverless-LambdaLatestVersion']
+
 it('each acknowledgement matches a real finding, and gives a reason', () => {
   const found = new Set<string>()
   const given = new Set<string>()
   for (const { all, acknowledgements } of deployments)
     for (const { rule, reason, id, path } of acknowledgements) {
       expect(reason).toMatch(/^[A-Z].{40,}\.$/)
-      given.add(`${id} ${rule}`)
+      if (!LATEST_RUNTIME.includes(rule)) given.add(`${id} ${rule}`)
       if (all.some((finding) => finding.rule === rule && finding.path.startsWith(`${path}/`)))
         found.add(`${id} ${rule}`)
     }
