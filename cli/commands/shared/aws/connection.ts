@@ -108,10 +108,10 @@ class ProxyAgent extends Agent {
   }
 }
 
-/** Node's own message has the proxy's password. The SDK retries by `code`, also if the proxy has only hung up. */
+/** The message leaves out the proxy's password. The SDK retries by `code`, also if the proxy has only hung up. */
 function tunnelFailure(host: string, proxy: URL, { statusCode, code: reported }: TunnelError): CliError {
   const ofConnection = reported === undefined || reported === 'ERR_PROXY_TUNNEL' ? 'ECONNRESET' : reported
-  const code = statusCode === undefined ? ofConnection : `status ${statusCode}`
+  const code = Number.isInteger(statusCode) ? `status ${statusCode}` : ofConnection
   const fix = certificateFix(code) ?? 'check HTTPS_PROXY and NO_PROXY'
   const message = `Cannot reach ${host} through the proxy ${proxy.host} (${code}): ${fix}`
   return Object.assign(new CliError(message), { code })

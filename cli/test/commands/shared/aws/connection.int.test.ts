@@ -75,8 +75,11 @@ it('names a proxy that refuses the connection', async () => {
   expect((await runCli(STATUS)).error).toContain(`through the proxy ${address} (ECONNREFUSED)`)
 })
 
-it('tries again if the proxy hangs up, and leaves its password out of the error message', async () => {
-  const { tunnels, address } = await startProxy((socket) => void socket.end(), 'http://kim:s%40cret@')
+it.each([
+  ['hangs up', ''],
+  ['does not speak HTTP', 'hello\r\n\r\n'],
+])('tries again if the proxy %s, and leaves its password out of the error message', async (_, response) => {
+  const { tunnels, address } = await startProxy((socket) => void socket.end(response), 'http://kim:s%40cret@')
   const { error } = await runCli(STATUS)
   expect(tunnels.length).toBeGreaterThan(1)
   expect(error).toContain(`through the proxy ${address} (ECONNRESET)`)
