@@ -104,8 +104,8 @@ interface BusSettings extends NewCustomEventBusProps {
 }
 
 /**
- * Uses plain resources, because the oldest CDK that we support has no `aws-eventsv2`. The bus is deleted with its
- * stack: the name of a retained bus would block the next deployment, and the table still has the events.
+ * The bus is deleted with its stack: the name of a retained bus would block the next deployment, and the table still
+ * has the events.
  */
 export class CustomEventBus extends Construct implements CustomEventBusAttributes {
   readonly eventBusArn: string

@@ -12,7 +12,7 @@ const MISSING_VARIABLES: Warning = {
 
 /**
  * A `WebFunction` takes its variables only in its constructor, so synth adds a note if it lacks the outbox's. It is
- * recognised by its `resourceRevision`, because the oldest supported CDK lacks the class.
+ * recognised by its `resourceRevision`, because `instanceof` fails if the app has a second copy of the CDK.
  */
 export function noteWebFunctionVariables(grantee: object): void {
   const revision = member(grantee, 'resourceRevision')

@@ -56,7 +56,7 @@ function validateOrder(stack: Stack, other: Stack): string[] {
   return [
     `Expected an order between the stacks '${stack.node.path}' and '${other.node.path}', which guard the same bus. ` +
       "If they deploy at the same time, one outbox's Deny statement can be lost without an error. " +
-      'Make one depend on the other: `later.addStackDependency(earlier)`, or `addDependency` in an older CDK. ' +
+      'Make one depend on the other: `later.addStackDependency(earlier)`. ' +
       'If they are for different accounts or Regions, set their `env` instead.',
   ]
 }

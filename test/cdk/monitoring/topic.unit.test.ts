@@ -3,7 +3,7 @@ import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import { Alias, type IKey, Key } from 'aws-cdk-lib/aws-kms'
 import { type ITopic, Topic } from 'aws-cdk-lib/aws-sns'
 import { TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { shipping } from '../../support/cdk/defined-consumer.js'
 import { messageOf, setUpOutboxStack, synthErrorsOf } from '../../support/cdk/outbox-stack.js'
@@ -123,15 +123,5 @@ describe('the topic of a consumer in another stack', () => {
       exported: [],
       consumer: expect.stringContaining(`"AlarmActions":["${arn}"]`),
     })
-  })
-
-  it('stays exported after the last consumer is gone, with a CDK that can only import', () => {
-    const { consumeReference } = Stack
-    onTestFinished(() => {
-      Stack.consumeReference = consumeReference
-    })
-    Reflect.set(Stack, 'consumeReference', undefined)
-    expect(synthesise().exported).toEqual([EXPORT])
-    expect(synthesise({ hasConsumer: false }).exported).toEqual([EXPORT])
   })
 })

@@ -41,8 +41,7 @@ function setUp() {
 
 it('finds the reference that `Stack.consumeReference` has wrapped', () => {
   const { queue } = setUp()
-  // An older CDK wraps no references.
-  for (const value of [queue.ref, Stack.consumeReference?.(queue.ref) ?? queue.ref])
+  for (const value of [queue.ref, Stack.consumeReference(queue.ref)])
     expect(unwrapReference(Tokenization.reverse(value) ?? {})).toBe(Tokenization.reverse(queue.ref))
 })
 
