@@ -30,7 +30,7 @@ const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
   npm: { command: 'npm', exec: ['exec', '--no', '--'], settings: () => ({ '.npmrc': 'allow-git=root\n' }) },
   pnpm: {
     command: 'pnpm',
-    from: 'pnpm@10.34.10',
+    from: 'pnpm@12.31.0',
     exec: ['exec'],
     settings: (url, commit) => ({
       'pnpm-workspace.yaml': `allowBuilds:\n  'serverless-outbox@${url}#${commit}': true\n`,
@@ -39,7 +39,7 @@ const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
   yarn1: { command: 'yarn', from: 'yarn@1.22.22', exec: ['--silent'] },
   yarn: {
     command: 'yarn',
-    from: '@yarnpkg/cli-dist@4.18.1',
+    from: '@yarnpkg/cli-dist@4.19.0',
     exec: [],
     settings: (url) => ({ '.yarnrc.yml': `approvedGitRepositories: ['${url.replace('git+', '')}']\n` }),
   },
