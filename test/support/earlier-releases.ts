@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type * as Constructs from '../../lib/cdk/index.js'
@@ -55,12 +55,31 @@ export function checkOut(version = LAST_RELEASE): string {
   return folder
 }
 
+/** A release finds its dependencies in today's project. This adds those that are gone, or have another major version. */
+function installFormerDependencies(folder: string): void {
+  const rangesIn = (root: string): Record<string, string> =>
+    JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).dependencies
+  const majorOf = (range = ''): string | undefined => /\d+/.exec(range)?.[0]
+  const today = rangesIn(ROOT)
+  const { packages } = JSON.parse(readFileSync(join(folder, 'package-lock.json'), 'utf8'))
+  const former = Object.entries(rangesIn(folder))
+    .filter(([name, range]) => majorOf(range) !== majorOf(today[name]))
+    .map(([name]) => `${name}@${packages[`node_modules/${name}`].version}`)
+  if (former.length === 0) return
+  // In the release's own folder, npm would install all its other packages too.
+  const prefix = join(folder, 'former')
+  const flags = ['--ignore-scripts', '--prefer-offline', '--no-audit', '--no-fund']
+  execFileSync('npm', ['install', '--prefix', prefix, ...flags, ...former], { stdio: 'pipe' })
+  renameSync(join(prefix, 'node_modules'), join(folder, 'node_modules'))
+}
+
 /** Returns a checkout in which the release has bundled its own functions. All tests share it, so don't change it. */
 export function releaseFolder(version = LAST_RELEASE): string {
   const folder = join(ROOT, 'build/.cache/releases', commitOf(version))
   if (existsSync(folder)) return folder
   const draft = checkOut(version)
   try {
+    installFormerDependencies(draft)
     execFileSync(process.execPath, ['--import', 'tsx', 'scripts/bundle-handlers.ts'], {
       cwd: draft,
       env: { ...process.env, OUTBOX_BUNDLE_CACHE: 'off' },
