@@ -8,7 +8,7 @@ const BANNER = '/** Written by `outbox contracts`. Do not edit. */'
 
 /**
  * Generates the TypeScript types of a detail: `<name>`, `<name>Metadata`, `<name>Data`, and any types that the schema
- * names itself. They do not depend on this package.
+ * names itself. The compiler inlines data that is a list or a plain value. The types do not depend on this package.
  * @throws ContractsError if a reference cannot be resolved, or the compiler is not installed
  */
 export async function typeDeclarations(detail: JsonSchema, name: string): Promise<string> {

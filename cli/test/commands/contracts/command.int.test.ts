@@ -322,7 +322,7 @@ describe('outbox contracts', () => {
       'cjs',
     )
     expect(await contracts(path)).toMatchObject({ code: 0 })
-    expect((await files())['OrderPaid.v1.ts']).toContain('data: OrderPaidData')
+    expect((await files())['OrderPaid.v1.ts']).toContain('data: string')
   })
 
   it('writes types that accept correct consumer code and reject mistakes', async () => {
