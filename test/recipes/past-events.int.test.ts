@@ -162,6 +162,8 @@ it('a repair ten days after the bug reaches the archived events that were schedu
   await sweepAfter('10d')
   expect(await readOutboxTable('Shop')).not.toContain('ParcelSent')
   await cloud.deploy(synth(addServicesWithRepair))
+  // Time stands still during a deployment, so a replay could otherwise seem to be from before its end.
+  cloud.clock.jump('1m')
 
   async function repairSince(since: string): Promise<unknown[]> {
     await replayToRepair(since)
