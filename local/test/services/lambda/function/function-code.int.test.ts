@@ -103,6 +103,7 @@ async function invoke(name: string, payload: unknown = {}): Promise<unknown> {
 
 it.each(['Requires', 'Imports'])("the function `%s` finds modules in Lambda's search order", async (name) => {
   expect(await invoke(name, MODULES)).toEqual(EXPECTED)
+  expect(cloud.logLines(name).join('\n')).not.toContain('DeprecationWarning')
 })
 
 it('a function and a layer can be zip files', async () => {
