@@ -1,5 +1,6 @@
 import { App, type CfnResource, Stack } from 'aws-cdk-lib'
 import { AccountRootPrincipal, PolicyStatement, Role } from 'aws-cdk-lib/aws-iam'
+import { Runtime } from 'aws-cdk-lib/aws-lambda'
 import { AwsSolutionsChecks, ServerlessChecks } from 'cdk-nag'
 import type { IConstruct } from 'constructs'
 import { OutboxConsumer, OutboxMonitoring, TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -39,6 +40,9 @@ const KNOWN_USER_FINDINGS: Readonly<Record<string, readonly string[]>> = {
 
 const POLICY = '/DefaultPolicy/Resource'
 
+// An app's synth must not fail on the day on which its CDK knows a newer runtime than ours. A new `Runtime` lists itself.
+const newerRuntime = new Runtime('nodejs99.x')
+
 const deployments = Object.entries(DEPLOYMENTS).map(([name, build]) => {
   const stack = build()
   const ours = stack.node.findAll().filter(isOurs)
@@ -50,6 +54,9 @@ const deployments = Object.entries(DEPLOYMENTS).map(([name, build]) => {
     isOurs: ({ path }: Finding) => ours.some((own) => path.startsWith(`${own.node.path}/`)),
   }
 })
+
+// Other test files share this process.
+Runtime.ALL.splice(Runtime.ALL.indexOf(newerRuntime), 1)
 
 describe.each(deployments)('cdk-nag on $name', ({ name, findings, all, isOurs }) => {
   it('finds nothing unacknowledged in our constructs', () => {
@@ -75,16 +82,13 @@ describe.each(deployments)('cdk-nag on $name', ({ name, findings, all, isOurs })
   })
 })
 
-/** These find nothing until the CDK knows a newer runtime. An app's synth must not fail on that day. */
-const LATEST_RUNTIME = ['AwsSolutions-L1', 'Serverless-LambdaLatestVersion']
-
 it('each acknowledgement matches a real finding, and gives a reason', () => {
   const found = new Set<string>()
   const given = new Set<string>()
   for (const { all, acknowledgements } of deployments)
     for (const { rule, reason, id, path } of acknowledgements) {
       expect(reason).toMatch(/^[A-Z].{40,}\.$/)
-      if (!LATEST_RUNTIME.includes(rule)) given.add(`${id} ${rule}`)
+      given.add(`${id} ${rule}`)
       if (all.some((finding) => finding.rule === rule && finding.path.startsWith(`${path}/`)))
         found.add(`${id} ${rule}`)
     }
