@@ -217,6 +217,8 @@ beforeAll(async () => {
   })
   const hosts = CASES.map(({ host }) => host)
   await cloud.invoke('Shop/Writer', hosts)
+  // Node prints the hint just after the response, so a kill could come first.
+  await vi.waitUntil(() => cloud.logLines('Shop/Writer').join().includes('OutboxWarning'), 60_000)
   await cloud.kill('Shop/Writer')
   await cloud.invoke('Shop/Writer', hosts)
   await cloud.clock.skip('10m')
