@@ -5,7 +5,7 @@ import type { Feedback } from '../operation.js'
 import { searchConsumers } from './consumer-places.js'
 import { type Context, whyFailed } from './erasure.js'
 import { type Finding, type IsKept, isShown, notReached, selectFindings } from './finding.js'
-import { findAwaitedEvents, findKeptEvents } from './kept-events.js'
+import { findKeptEvents } from './kept-events.js'
 import { eraseLetters, type LettersFinding, type ReadLetters } from './letters-place.js'
 import { eraseNotices, eraseRows } from './outbox-places.js'
 import { hasUndelivered, type Result } from './result.js'
@@ -25,16 +25,16 @@ export async function applyPlans(
     plans.flatMap(({ places }) => [...places[place]])
   const step = (found: readonly Finding[], work: Work): Promise<readonly Finding[]> =>
     runStep(context, found, work, feedback)
-  const isAwaited = findAwaitedEvents(plans)
 
-  const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), isAwaited, feedback)
+  const { isKept: isKeptSoFar } = findKeptEvents(plans, [])
+  const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), isKeptSoFar, feedback)
   const { isKept, unlisted: explained } = findKeptEvents(plans, unlisted)
   // After an interruption, every event stays, so no source needs to be named.
   const erased = [...(feedback.isInterrupted() ? unlisted : explained)]
   for (const rows of all('table'))
     erased.push(...(await step([rows], async () => [await eraseRows(context, rows, isKept, feedback)])))
   erased.push(...(await step(all('notices'), () => eraseNotices(context, aggregates, feedback))))
-  erased.push(...(await eraseConsumers(context, all('listed'), isAwaited, feedback)))
+  erased.push(...(await eraseConsumers(context, all('listed'), isKept, feedback)))
   if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
   const checked = [...all('older'), ...all('folders'), ...all('queues'), ...all('former')]
   // After an interruption, the last step has already failed every aggregate.
@@ -60,12 +60,12 @@ async function searchAgain(plan: Plan, read: ReadLetters, feedback: Feedback): P
 async function eraseConsumers(
   context: Context,
   findings: readonly LettersFinding[],
-  isAwaited: IsKept,
+  isKept: IsKept,
   feedback: Feedback,
 ): Promise<Finding[]> {
   const erased: Finding[] = []
   for (const ofConsumer of Map.groupBy(findings, ({ look, place }) => look?.source ?? place).values()) {
-    const work: Work = () => eraseLetters(context, ofConsumer, isAwaited, feedback)
+    const work: Work = () => eraseLetters(context, ofConsumer, isKept, feedback)
     erased.push(...(await runStep(context, ofConsumer, work, feedback)))
   }
   return erased

@@ -1,13 +1,14 @@
 // Decides which events a run leaves in the table and the archive. The command stores nothing, so those two places are all
 // that leads the next run to an event's other copies. An event stays if erasing it would hide such a copy:
 //
-// 1. It may still reach a consumer's handler (`queue-place.ts`). Its dead letter stays too, if it gets one meanwhile.
+// 1. It may still reach a consumer's handler (`queue-place.ts`).
 //    An event that is meant for a consumer that could not be read stays as well (`letters-place.ts`).
 // 2. It has an unlisted source, and a place that may hold such events was not reached. That is a consumer that could not be
 //    read (`consumer-places.ts`), a leftover (`former-places.ts`), or a consumer whose letters this run failed to erase.
 // 3. It shows that `--archive-since` may have left out the aggregate's older events (`older-objects.ts`).
 //
 // Each of these places has a gap, so a run that keeps an event never succeeds.
+// A kept event's dead letters stay too. Without them, `verify` would call the event missing, and a resend would deliver it.
 
 import type { AggregateName } from '../arguments.js'
 import type { Erasure } from './erasure.js'
@@ -25,11 +26,6 @@ interface KeptEvents {
   readonly isKept: IsKept
   /** The given results. One that failed has gained a gap that says which sources' events stay. */
   readonly unlisted: readonly Finding[]
-}
-
-/** The events that may still reach a handler. */
-export function findAwaitedEvents(plans: readonly Searched[]): IsKept {
-  return collectKept(plans.flatMap(({ places }) => places.queues))
 }
 
 /** @param erased the results of erasing the dead letters of unlisted sources' consumers */

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { Erasure } from '../../../commands/erase/erasure.js'
 import { emptyFinding, type Finding, listNotReached, notReached } from '../../../commands/erase/finding.js'
-import { findAwaitedEvents, findKeptEvents } from '../../../commands/erase/kept-events.js'
+import { findKeptEvents } from '../../../commands/erase/kept-events.js'
 
 const aggregate = { aggregateType: 'Order', aggregateId: '7' }
 const other = { aggregateType: 'Order', aggregateId: '8' }
@@ -48,11 +48,4 @@ it("keeps only the unlisted source's events if their consumer's letters could no
   expect(findKeptEvents([planWith()], [failed]).unlisted.map(listNotReached)).toEqual([
     ['denied', expect.stringContaining('the events of billing are kept')],
   ])
-})
-
-it('counts an event as awaited only if it is in a queue', () => {
-  const isAwaited = findAwaitedEvents([
-    planWith({ queues: [finding({ kept: ['own'] })], former: [finding({ kept: ['unlisted'] })] }),
-  ])
-  expect([isAwaited(aggregate, 'own'), isAwaited(aggregate, 'unlisted')]).toEqual([true, false])
 })
