@@ -50,7 +50,7 @@ export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
     const isDone = resent.every(({ state, failed }) => state === 'done' && failed === 0)
     const next = isDone
       ? ['Run this command again without --resend, to see that they are handled.', HOW_THE_ALARM_ENDS]
-      : ['Run this command again to send the rest.']
+      : ['Deal with any failed events above. Then run this command again to send the rest.']
     const isFailed = !isDone || findings.verification.errors.length > 0
     return { ...report, json, lines: [...resent.map(resentLine), ...next], hints: [], isFailed }
   },

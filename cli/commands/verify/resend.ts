@@ -27,7 +27,7 @@ import { describeQueue } from '../shared/deployment/consumer-queue.js'
 import { readOrScanRecords } from '../shared/events/drop-records.js'
 import { plural, shellWord } from '../text.js'
 import { describeFailure } from './checked-consumers.js'
-import type { CheckedEvent } from './checked-event.js'
+import { aggregateKey, type CheckedEvent } from './checked-event.js'
 import { BATCH_SIZE } from './consumer-reconciler.js'
 import { nameConsumer } from './consumer-result.js'
 import { ConsumerSnapshot } from './consumer-snapshot.js'
@@ -179,6 +179,9 @@ class Resend {
     const snapshot = new ConsumerSnapshot(this.#context, this.#missed, () =>
       readOrScanRecords(clients, outbox),
     )
+    const { consumer } = this.#missed
+    /** The aggregates whose later events would overtake a refused one in a FIFO queue. */
+    const blocked = new Set<string>()
     for (const batch of chunk(this.#missed.missing, BATCH_SIZE)) {
       const classified = await snapshot.classify(batch)
       const keys = classified.map(({ event }) => rowKey(event, outbox.keys))
@@ -188,7 +191,7 @@ class Resend {
         keys.map((key) => keyAttributes(key, outbox.keys)),
       )
       const eventIds = classified.map(({ event }) => event.eventId)
-      const oldTries = await findOldTries(clients, this.#missed.consumer, eventIds, clock.now())
+      const oldTries = await findOldTries(clients, consumer, eventIds, clock.now())
       for (const [at, { event, record, verdict }] of classified.entries()) {
         // Leaving out an event that may still be missing would be a false success, and could break the order.
         if (verdict.kind === 'unknown' && record.kind === 'absent')
@@ -196,20 +199,23 @@ class Resend {
             `cannot tell any more whether ${event.eventId} is missing: ${describeReason(verdict.reason)}`,
           )
         if (verdict.kind !== 'outstanding' || !keys[at] || !rows[at]) this.#leftOut += 1
-        else if (oldTries.includes(event.eventId)) yield this.#refuseOldTry(event)
-        else yield rowItem(keys[at], rows[at], event.eventId)
+        else if (blocked.has(aggregateKey(event)))
+          yield refuse(event, 'it waits for an earlier event of its aggregate')
+        else if (oldTries.includes(event.eventId)) {
+          if (consumer.isFifo) blocked.add(aggregateKey(event))
+          yield refuse(event, this.#explainOldTry(event))
+        } else yield rowItem(keys[at], rows[at], event.eventId)
       }
     }
   }
 
-  /** The run reports a `malformed` item as failed, and goes on. */
-  #refuseOldTry(event: CheckedEvent): SourceItem {
+  #explainOldTry(event: CheckedEvent): string {
     const { eventId } = event
     const replay = `replay --to ${nameConsumer(this.#missed)} --aggregate ${aggregateWord(event)} --event ${shellWord(eventId)} --include-old`
-    const reason =
+    return (
       'its first try is over a day old, so the provider may have forgotten its idempotency key. ' +
       `Ask the provider if that try succeeded. If so, drop the event. If not, run ${inlineCommand(replay)}`
-    return { kind: 'malformed', place: eventId, reason, position: eventId }
+    )
   }
 
   async #save(change: Partial<ReplayRecord>): Promise<void> {
@@ -231,4 +237,9 @@ class Resend {
       reason: reason ?? null,
     }
   }
+}
+
+/** The run reports a `malformed` item as failed, and goes on. */
+function refuse({ eventId }: CheckedEvent, reason: string): SourceItem {
+  return { kind: 'malformed', place: eventId, reason, position: eventId }
 }

@@ -1,0 +1,60 @@
+// An outside effect has failed over a day ago, and its message is lost. So a resend refuses the event.
+
+import { Duration } from 'aws-cdk-lib'
+import { expect, it } from 'vitest'
+import { order, setUp } from './set-up.js'
+
+const { cloud, cli, publish, purge, effects } = await setUp({ sweeper: { interval: Duration.hours(1) } }, [
+  { name: 'Mail', types: ['Paid'], effects: 'outside', fifo: true },
+  { name: 'Shipping', types: ['Moved'], effects: 'outside' }, // it ignores replays
+])
+
+const losesAnswer = () => ({ losesAnswerUntil: cloud.clock.now() + 60_000 })
+
+async function resend(consumer: string) {
+  const result = await cli(['verify', '--consumer', consumer, '--resend', '--yes'])
+  await cloud.clock.advance('1m')
+  return result
+}
+
+async function runPrintedReplay(printed: string) {
+  const [, command = ''] = /`outbox (replay --to .*? --include-old)/.exec(printed) ?? []
+  const result = await cli([...command.split(' '), '--yes'])
+  await cloud.clock.advance('1m')
+  return result
+}
+
+it("keeps a FIFO consumer's later events of that aggregate behind it", async () => {
+  await publish(order('Paid', 'stuck', 1, losesAnswer()))
+  await publish(order('Paid', 'stuck', 2))
+  await cli(['pause', '--consumer', 'Mail', '--yes'])
+  await cloud.clock.advance('1m')
+  await publish(order('Paid', 'other', 1))
+  await purge('Shop/Outbox/Mail')
+  await cli(['resume', '--consumer', 'Mail', '--yes'])
+  await cloud.clock.skip('25h')
+
+  const refused = await resend('Mail')
+  expect([await effects('Mail', 'stuck'), await effects('Mail', 'other')]).toEqual([[1], [1]])
+  expect(refused).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('it waits for an earlier event of its aggregate'),
+  })
+
+  expect(await runPrintedReplay(refused.error)).toMatchObject({
+    code: 0,
+    error: expect.not.stringContaining('onReplay'),
+  })
+  expect(await resend('Mail')).toMatchObject({ code: 0 })
+  expect(await effects('Mail', 'stuck')).toEqual([1, 1, 2])
+})
+
+it('prints a replay, which says that the handler may ignore it', async () => {
+  await publish(order('Moved', 'ignored', 1, losesAnswer()))
+  await purge('Shop/Outbox/Shipping')
+  await cloud.clock.skip('25h')
+
+  const replayed = await runPrintedReplay((await resend('Shipping')).error)
+  expect(await effects('Shipping', 'ignored')).toEqual([1])
+  expect(replayed.error).toContain("A handler with `onReplay: 'ignore'` discards replayed events")
+})
