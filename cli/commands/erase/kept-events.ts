@@ -8,7 +8,8 @@
 // 3. It shows that `--archive-since` may have left out the aggregate's older events (`older-objects.ts`).
 //
 // Each of these places has a gap, so a run that keeps an event never succeeds.
-// A kept event's dead letters stay too. Without them, `verify` would call the event missing, and a resend would deliver it.
+// A kept event's dead letters stay too, as do those of a row that could not be deleted. Without them, `verify` would call
+// the event missing, and a resend would deliver it.
 
 import type { AggregateName } from '../arguments.js'
 import type { Erasure } from './erasure.js'
@@ -42,7 +43,7 @@ export function findKeptEvents(plans: readonly Searched[], erased: readonly Find
   return { isKept: collectKept([...searched, ...unlisted]), unlisted }
 }
 
-function collectKept(findings: readonly Finding[]): IsKept {
+export function collectKept(findings: readonly Finding[]): IsKept {
   const keepers = findings.flatMap(({ aggregate, kept = [] }) =>
     kept.length > 0 ? { aggregate, ids: new Set(kept) } : [],
   )

@@ -61,6 +61,7 @@ export async function searchTable(context: Context, aggregate: AggregateName): P
 
 /**
  * Erases only the rows of the plan. A row that was published since then stays, because no consumer was checked for that event.
+ * The result's `kept` has the rows that are left.
  *
  * @throws the SDK's error
  */
@@ -72,20 +73,23 @@ export async function eraseRows(
 ): Promise<Finding> {
   const { options } = context
   const { aggregate, rows } = found
-  let events = 0
+  const deleted = new Set<string>()
   const refused = new Map<string, string>()
   for (const { eventId, status } of rows) {
     if (isInterrupted()) break
     if (status !== 'published' && options.undelivered !== true) continue
     if (isKept(aggregate, eventId)) continue
-    if (await deleteUnlessCopied(context, { ...aggregate, eventId }, status === 'published')) events += 1
+    if (await deleteUnlessCopied(context, { ...aggregate, eventId }, status === 'published'))
+      deleted.add(eventId)
     else refused.set(eventId, status)
   }
   const left = await readRows(context, aggregate)
   const mayBeCopied = left.events.some(({ eventId, status }) => refused.get(eventId) === status)
   const remedy = mayBeCopied ? BEING_COPIED : 'run it again'
   const late = left.events.length === 0 ? [] : [`${plural(left.events.length, 'event')} left: ${remedy}`]
-  return { ...found, events, gaps: [...left.gaps, ...late].map(notReached) }
+  // The index can still show a deleted row.
+  const kept = left.events.map(({ eventId }) => eventId).filter((eventId) => !deleted.has(eventId))
+  return { ...found, events: deleted.size, kept, gaps: [...left.gaps, ...late].map(notReached) }
 }
 
 async function readRows({ clients, outbox }: Context, aggregate: AggregateName): Promise<FoundEvents> {

@@ -27,3 +27,22 @@ it('leaves the dead letter of an event that stays in the table, so that no resen
   expect(await cli(erase)).toMatchObject({ code: 0 })
   expect(countsIn(await verify(['--consumer', 'Stock']))).toEqual({ Stock: {} })
 })
+
+it('leaves the dead letter of an event whose row could not be deleted', async () => {
+  await publish(order('Paid', 'bob', 1, { isBadUntil: cloud.clock.now() + 120_000 }))
+  await cloud.clock.advance('10m')
+  const erase = ['erase', 'Order/bob', '--undelivered', '--yes']
+
+  const repair = cloud.faults.inject({
+    service: 'dynamodb',
+    operation: 'DeleteItem',
+    kind: 'error',
+    code: 'AccessDeniedException',
+  })
+  expect(await cli(erase)).toMatchObject({ code: 1 })
+  repair()
+  await cloud.clock.advance('10m')
+  expect(countsIn(await verify(['--consumer', 'Stock']))).toEqual({ Stock: { dead: 1 } })
+
+  expect(await cli(erase)).toMatchObject({ code: 0, out: expect.stringMatching(/Stock\D+1\b/) })
+})
