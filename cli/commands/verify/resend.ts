@@ -71,7 +71,8 @@ export function resend(context: VerifyContext): Operation<ResendPlan, Resent[]> 
         const { length } = await findOldTries(context.clients, consumer, eventIds, context.clock.now())
         if (length > 0)
           warnings.push(
-            `${consumer.name} will not get ${plural(length, 'event')} that it first tried over a day ago, because the effect could repeat.`,
+            `${consumer.name} will not get ${plural(length, 'event')} that it first tried over a day ago, because the effect could repeat.` +
+              (consumer.isFifo ? ' Later events of the same aggregates wait too.' : ''),
           )
       }
       return { ...findings, warnings }

@@ -40,6 +40,7 @@ it("keeps a FIFO consumer's later events of that aggregate behind it", async () 
     code: 1,
     error: expect.stringContaining('it waits for an earlier event of its aggregate'),
   })
+  expect(refused.error).toContain('Later events of the same aggregates wait too.')
 
   expect(await runPrintedReplay(refused.error)).toMatchObject({
     code: 0,
