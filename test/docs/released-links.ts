@@ -1,5 +1,5 @@
 /** The release that the list below is from. */
-export const RELEASE_OF_LINKS = '0.16.0'
+export const RELEASE_OF_LINKS = '0.17.0'
 
 /**
  * The links in the alarms, errors, warnings and command output of the last release. Users still have it deployed when they
@@ -18,14 +18,7 @@ export const RELEASED_LINKS: readonly string[] = [
   'docs/cost.md',
   'docs/custom-event-bus.md',
   'docs/custom-event-bus.md#security',
-  'docs/data-model.md',
-  'docs/decisions/0006-whole-call-failures.md',
-  'docs/decisions/0011-consumers.md',
-  'docs/decisions/0018-published-data.md',
   'docs/decisions/0021-bus-migration.md',
-  'docs/decisions/0031-consumer-alarms.md',
-  'docs/decisions/0039-essential-alarms.md',
-  'docs/deploying.md#a-full-stack',
   'docs/deploying.md#log-classes',
   'docs/from-a-dual-write.md#your-failure-handling',
   'docs/from-an-older-backup.md#if-you-have-already-switched-tables',
@@ -33,14 +26,12 @@ export const RELEASED_LINKS: readonly string[] = [
   'docs/guide/02-write.md#three-rules-for-the-table',
   'docs/guide/03-consume.md#change-a-shared-item',
   'docs/guide/09-change.md',
-  'docs/guide/09-change.md#rename-a-consumer',
   'docs/keys-and-networks.md',
   'docs/keys-and-networks.md#a-bus-of-another-account',
   'docs/keys-and-networks.md#a-key-from-an-aspect',
   'docs/keys-and-networks.md#in-a-vpc',
   'docs/keys-and-networks.md#keys',
   'docs/leftovers.md',
-  'docs/leftovers.md#permissions',
   'docs/leftovers.md#undelivered-events',
   'docs/local-cloud/own-server.md#its-variables',
   'docs/multi-region.md',
@@ -50,7 +41,6 @@ export const RELEASED_LINKS: readonly string[] = [
   'docs/nightly-check.md#permissions',
   'docs/nightly-check.md#start-a-run-by-hand',
   'docs/operations.md',
-  'docs/operations.md#a-stream-function-is-stuck',
   'docs/operations.md#archive-delay',
   'docs/operations.md#bus-dead-letters',
   'docs/operations.md#consumer-crashing',
@@ -90,9 +80,10 @@ export const RELEASED_LINKS: readonly string[] = [
   'docs/operations.md#table-throttles',
   'docs/operations.md#undo-a-manual-change',
   'docs/operations.md#verify-failing',
-  'docs/personal-data.md',
+  'docs/permissions.md',
   'docs/personal-data.md#with-an-unlisted-source',
   'docs/rare-repairs.md#an-event-with-a-copy-of-your-metadata',
+  'docs/rare-repairs.md#if-versions-start-again-at-1',
   'docs/rate-limits.md',
   'docs/recipes/bulk-import.md',
   'docs/recipes/fan-out.md',
@@ -114,4 +105,5 @@ export const RELEASED_LINKS: readonly string[] = [
   'docs/verify.md#a-function-that-reads-the-dead-letters',
   'docs/verify.md#drop-what-is-missing',
   'docs/verify.md#several-sources',
+  'docs/writing.md#a-table-that-several-apps-share',
 ]

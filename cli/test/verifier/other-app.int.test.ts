@@ -30,7 +30,6 @@ const shop = (release: typeof today, verify: true | today.VerifyProps) =>
       source: 'shop',
       archive: true,
       sweeper,
-      ttlAttribute: 'expiresAt', // the last release's default
       verify,
       monitoring: {},
     })

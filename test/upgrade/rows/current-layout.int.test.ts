@@ -34,8 +34,7 @@ function membersOf(text: string | undefined): readonly string[] {
     }
   }
   if (text !== undefined) visit(JSON.parse(text), '')
-  // Format 11 adds this member, and its own recording checks it.
-  return paths.filter((path) => !path.endsWith('.metadata.availableAt'))
+  return paths
 }
 
 // A different layout is a new format: see docs/data-model.md.

@@ -87,10 +87,7 @@ const ascending = (one: number, other: number): number => one - other
 async function deploy(app: ReleasedApp, version: Version, propsOf: PropsOf): Promise<void> {
   const changes = await app.deployUnderTraffic(version, propsOf)
   const losses = changes.filter(
-    ({ type, action, logicalId }) =>
-      HOLDS_DATA.test(type) &&
-      !['created', 'updated'].includes(action) &&
-      !logicalId.includes('PlaceholderQueue'),
+    ({ type, action }) => HOLDS_DATA.test(type) && !['created', 'updated'].includes(action),
   )
   expect(losses, version.name).toEqual([])
 }
@@ -111,24 +108,19 @@ it.each(STACKS)(
     const hasArchive = app.cloud
       .resources('AWS::S3::Bucket')
       .some(({ logicalId }) => logicalId.includes('Archive'))
-    const repeat = (request: Request) => app.cloud.invoke('Shop/WriterFunction', request)
 
-    const old = await leaveWork(app, 'upgrade')
-    await deploy(app, today, stack.upgraded)
-    expect(await repeat(old.request)).toMatchObject({ kind: 'success', payload: old.eventId })
-    await finishWork(app, 'upgrade')
-    await app.command('doctor')
-    await deploy(app, today, stack.tidied)
-    await app.cloud.clock.advance('2m')
-    await expectEachEffectOnce(app, 'after the upgrade')
-    await expectHarmlessReplay(app, hasArchive, 'upgrade')
-
-    const { request } = await leaveWork(app, 'rollback')
-    await deploy(app, released, stack.released)
-    // The last release cannot decrypt a result of format 11. It must neither commit again, nor return `undefined`.
-    expect(JSON.stringify(await repeat(request))).toContain('This idempotency key was already used')
-    await finishWork(app, 'rollback')
-    await expectEachEffectOnce(app, 'after the rollback')
-    await expectHarmlessReplay(app, hasArchive, 'rollback')
+    for (const [round, version, propsOf] of [
+      ['upgrade', today, stack.upgraded ?? stack.released],
+      ['rollback', released, stack.released],
+    ] as const) {
+      const { request, eventId } = await leaveWork(app, round)
+      await deploy(app, version, propsOf)
+      const repeat = await app.cloud.invoke('Shop/WriterFunction', request)
+      expect(repeat, round).toMatchObject({ kind: 'success', payload: eventId })
+      await finishWork(app, round)
+      await app.command('doctor')
+      await expectEachEffectOnce(app, `after the ${round}`)
+      await expectHarmlessReplay(app, hasArchive, round)
+    }
   },
 )
