@@ -4,10 +4,13 @@ import { Duration } from 'aws-cdk-lib'
 import { expect, it } from 'vitest'
 import { order, setUp } from './set-up.js'
 
-const { cloud, cli, publish, purge, effects } = await setUp({ sweeper: { interval: Duration.hours(1) } }, [
-  { name: 'Mail', types: ['Paid'], effects: 'outside', fifo: true },
-  { name: 'Shipping', types: ['Moved'], effects: 'outside' }, // it ignores replays
-])
+const { cloud, cli, must, publish, purge, effects } = await setUp(
+  { sweeper: { interval: Duration.hours(1) } },
+  [
+    { name: 'Mail', types: ['Paid'], effects: 'outside', fifo: true },
+    { name: 'Shipping', types: ['Moved'], effects: 'outside' }, // it ignores replays
+  ],
+)
 
 const losesAnswer = () => ({ losesAnswerUntil: cloud.clock.now() + 60_000 })
 
@@ -27,11 +30,11 @@ async function runPrintedReplay(printed: string) {
 it("keeps a FIFO consumer's later events of that aggregate behind it", async () => {
   await publish(order('Paid', 'stuck', 1, losesAnswer()))
   await publish(order('Paid', 'stuck', 2))
-  await cli(['pause', '--consumer', 'Mail', '--yes'])
+  await must('pause', '--consumer', 'Mail')
   await cloud.clock.advance('1m')
   await publish(order('Paid', 'other', 1))
   await purge('Shop/Outbox/Mail')
-  await cli(['resume', '--consumer', 'Mail', '--yes'])
+  await must('resume', '--consumer', 'Mail')
   await cloud.clock.skip('25h')
 
   const refused = await resend('Mail')
