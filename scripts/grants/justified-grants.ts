@@ -48,7 +48,7 @@ export const JUSTIFIED_GRANTS: Readonly<Record<string, string>> = {
   'Outbox/VerifierRole: logs:PutLogEvents': IN_MEMORY,
   'Outbox/RedriveRole: sqs:ChangeMessageVisibility on Outbox/RedriveQueue': LAMBDA_POLLS,
   'Notifications/Function/ServiceRole: dynamodb:DeleteItem on Outbox/Table/Consumer/Inbox':
-    "Only a delivery that gets no turn of a rate limit deletes its record. The code of 0.16.0 deletes every failed try's, and runs with this role during a rollback.",
+    'Only a delivery that gets no turn of a rate limit deletes its record.',
   'Notifications/Function/ServiceRole: dynamodb:GetItem on Outbox/Table/Consumer/Inbox': BY_POWERTOOLS,
   'Outbox/Consumer/KeeperRole: logs:CreateLogStream on Outbox/Consumer/KeeperLogs': IN_MEMORY,
   'Outbox/Consumer/KeeperRole: logs:PutLogEvents on Outbox/Consumer/KeeperLogs': IN_MEMORY,
