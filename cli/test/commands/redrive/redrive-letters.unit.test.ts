@@ -17,12 +17,13 @@ describe("redriving a consumer's dead letters", () => {
     expect(stillDead()).toEqual([])
   })
 
-  it('gives a FIFO queue a deduplication ID that it has not seen, and no attributes', async () => {
+  it('gives a FIFO queue a deduplication ID that it has not seen, and marks the message', async () => {
     const { redrive, sqs } = setUpDeadLetters([dead('a1')])
     await redrive()
     expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input).toEqual({
       QueueUrl: 'live',
       MessageBody: dead('a1').Body,
+      MessageAttributes: { outboxSentAgain: { DataType: 'String', StringValue: 'true' } },
       MessageGroupId: 'a',
       MessageDeduplicationId: 'redrive-m-a1',
     })
@@ -405,6 +406,7 @@ describe('an outside effect whose provider may have forgotten its key', () => {
     await redrive(['b1'])
     expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.MessageAttributes).toEqual({
       firstReceivedAt: timeBefore(0.99 * DAY),
+      outboxSentAgain: { DataType: 'String', StringValue: 'true' },
     })
   })
 })

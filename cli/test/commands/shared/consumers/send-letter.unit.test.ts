@@ -5,6 +5,7 @@ import { dead, setUpDeadLetters, versioned } from './set-up.js'
 const CLASSIC = 'arn:aws:events:us-east-1:111111111111:event-bus/shop'
 const CUSTOM = 'arn:aws:events:us-east-1:111111111111:event-busv2/shop/id'
 const text = (StringValue: string) => ({ DataType: 'String', StringValue })
+const mark = { outboxSentAgain: text('true') }
 
 async function redriven({ redrive, sqs }: ReturnType<typeof setUpDeadLetters>) {
   expect((await redrive()).code).toBe(0)
@@ -22,17 +23,27 @@ describe.each(['queue', 'bucket'])('a redrive from the %s', (place) => {
 
   it("sends the message's own attributes, and none about its death", async () => {
     const own = { tenant: text('acme'), bytes: { DataType: 'Binary', BinaryValue: Buffer.of(0, 255) } }
-    expect(await sentWith({ ...own, reason: text('A'), diedAt: text('B'), eventType: text('C') })).toEqual(
-      own,
-    )
+    expect(await sentWith({ ...own, reason: text('A'), diedAt: text('B'), eventType: text('C') })).toEqual({
+      ...own,
+      ...mark,
+    })
   })
 
   it('sends none about a death that an earlier release described without its time', async () => {
-    expect(await sentWith({ reason: text('GapNotFilled'), missing: text('version 2') })).toBeUndefined()
+    expect(await sentWith({ reason: text('GapNotFilled'), missing: text('version 2') })).toEqual(mark)
   })
 
   it('sends every attribute of a message that SQS moved', async () => {
-    expect(await sentWith({ eventType: text('Moved') })).toEqual({ eventType: text('Moved') })
+    expect(await sentWith({ eventType: text('Moved') })).toEqual({ eventType: text('Moved'), ...mark })
+  })
+
+  it('leaves out the mark if the message has no room for it', async () => {
+    const ten = Object.fromEntries(Array.from({ length: 10 }, (_, at) => [`own${at}`, text('x')]))
+    expect(await sentWith(ten)).toEqual(ten)
+  })
+
+  it("does not pass on an earlier redrive's --include-old", async () => {
+    expect(await sentWith({ outboxIncludedAt: text('2026-03-01T12:00:00.000Z') })).toEqual(mark)
   })
 })
 
@@ -73,7 +84,7 @@ describe('kept letters from a queue of the other kind', () => {
 
   it('go to a standard queue without a group or a deduplication ID', async () => {
     expect(await redriven(setUpDeadLetters([], [dead('a1')], { isFifo: false }))).toEqual([
-      { QueueUrl: 'live', MessageBody: dead('a1').Body },
+      { QueueUrl: 'live', MessageBody: dead('a1').Body, MessageAttributes: mark },
     ])
   })
 })
