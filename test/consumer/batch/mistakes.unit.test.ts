@@ -27,24 +27,20 @@ describe("an error counts only the handler's actions:", () => {
     [
       'two writes to one item',
       (tx) => [tx.update(add(1)), tx.update(add(1))],
-      "The handler's actions 0 and 1 target the same item; DynamoDB allows one action per item. Merge them",
+      'Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them',
     ],
     [
       'an item that is too large',
       (tx) => tx.put({ Item: { ...key, text: 'x'.repeat(500_000) } }),
-      "The item of the handler's action 0 has",
+      'The item of action 0 has',
     ],
-    ['a value that DynamoDB refuses', (tx) => tx.put(withDate), "`at` of the handler's action 0"],
+    ['a value that DynamoDB refuses', (tx) => tx.put(withDate), '`at` of action 0'],
     [
       'such a value after a read',
       (tx) => tx.get({ Key: key }).then(() => tx.put(withDate)),
-      "`at` of the handler's action 0",
+      '`at` of action 0',
     ],
-    [
-      'a write without its item',
-      (tx) => tx.put({} as never),
-      "Expected the handler's action 0 to have `Item`",
-    ],
+    ['a write without its item', (tx) => tx.put({} as never), 'Expected action 0 to have `Item`'],
     [
       'an object that two actions share',
       (tx) => {
@@ -52,7 +48,7 @@ describe("an error counts only the handler's actions:", () => {
         tx.put({ Item })
         tx.put({ Item: Object.assign(Item, { sk: 'B' }) })
       },
-      "`Item` of the handler's action 0",
+      '`Item` of action 0',
     ],
     [
       'too many actions',

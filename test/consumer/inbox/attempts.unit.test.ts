@@ -10,6 +10,7 @@ import {
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { anythingGoes, orderPaid, payment } from '../../support/events.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import { canceled } from '../../support/mocked-outbox.js'
 import { capturedOutput } from '../../support/output.js'
 import { failures } from '../set-up.js'
 import { add, runBatch, sleep, totals } from './set-up-contention.js'
@@ -75,9 +76,9 @@ describe('a condition that never holds', () => {
     const { errors, sentAt } = await runBatch(stale, { events: 1, attempts: 3 })
     expect(sentAt).toHaveLength(3)
     expect(errors).toMatchObject([
-      { code: 'CONDITION_FAILED', details: { action: 1, item: { pk: 'total' } } },
+      { code: 'CONDITION_FAILED', details: { action: 0, item: { pk: 'total' } } },
     ])
-    expect(output()).toMatch(/handler's action 0 \(Update.*03-consume\.md#change-a-shared-item/)
+    expect(output()).toMatch(/of action 0 \(Update.*03-consume\.md#change-a-shared-item/)
     expect(output()).not.toContain('details.item')
   })
 
@@ -181,7 +182,7 @@ it('without `attempts`, a run that follows a race for the position gets the data
     { AnythingGoes: ({ data }, tx) => tx.update(add(data.lines.pop())) },
     { clock: new FakeClock() },
   )
-  failNext(new OutboxError('CONDITION_FAILED', 'The position has moved', { action: 1 }))
+  failNext(canceled('None', 'None', 'ConditionalCheckFailed'))
   await deliver(
     anythingGoes.create({ aggregateId: 'a', aggregateVersion: 1, data: { lines: ['first', 'last'] } }),
   )

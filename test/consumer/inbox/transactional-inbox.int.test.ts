@@ -115,7 +115,7 @@ describe('a transactional inbox', () => {
   it("does not treat a conflict on the event's record as a duplicate", async () => {
     const table = await engine.table()
     const setup = setUpOrderConsumer(table, { clock: new FakeClock() }, () =>
-      vi.spyOn(table.client, 'send').mockRejectedValue(canceled('TransactionConflict', 'None')),
+      vi.spyOn(table.client, 'send').mockRejectedValue(canceled('None', 'TransactionConflict')),
     )
     expect(await setup.handler(eventBatch(payment('o-1')))).toEqual(failed)
     expect(setup.runs()).toBe(1)
