@@ -3,6 +3,7 @@
 
 import { DEFAULT_INBOX_TTL_SECONDS } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'
+import { dueTime } from '../../../lib/event/due-time.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { parseJson } from '../../../lib/util/json.js'
 import { matchesFilters } from '../../replay/filters.js'
@@ -17,7 +18,6 @@ import {
   findSubscribedRoutes,
 } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { dueTime } from '../shared/events/due-time.js'
 import { ageText } from '../text.js'
 import type { PlannedReplay } from './results.js'
 

@@ -1,7 +1,7 @@
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
+import { dueTime } from '../../../lib/event/due-time.js'
 import { sortWithinGroups } from '../../../lib/util/collections.js'
-import { dueTime } from '../shared/events/due-time.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
 import type { EventFacts } from '../shared/outcomes/outcome.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
