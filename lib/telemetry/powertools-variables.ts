@@ -2,7 +2,7 @@ import { isInLambda } from '../environment.js'
 
 /**
  * Creates a Powertools object that ignores the `POWERTOOLS_*` variables in Lambda. They are meant for the user's own
- * Powertools, and some would switch off the metrics behind the alarms, or the inbox. Outside Lambda they still apply,
+ * Powertools, and some would switch off the metrics behind the alarms. Outside Lambda they still apply,
  * because unit tests use them.
  *
  * Powertools has no option for this. It reads the variables in its constructors, so they are hidden during that call.

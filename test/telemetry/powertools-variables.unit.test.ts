@@ -1,11 +1,6 @@
-import { DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
-import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, defineConsumer } from '../../lib/index.js'
 import { METRIC, METRICS_NAMESPACE } from '../../lib/telemetry/names.js'
 import { PowertoolsSink } from '../../lib/telemetry/powertools-sink.js'
-import { eventBridgeEvent } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../support/events.js'
 import { capturedOutput } from '../support/output.js'
 
 const output = capturedOutput()
@@ -21,18 +16,6 @@ function writtenMetrics() {
     .split('\n')
     .filter((line) => line.includes('CloudWatchMetrics'))
     .map((line) => JSON.parse(line))
-}
-
-/** Delivers an event that the inbox has already recorded as done, and returns how often the effect ran. */
-async function effectsOfDuplicate() {
-  const client = new DynamoDBClient({ region: 'eu-west-1' })
-  const done = { name: 'ConditionalCheckFailedException', Item: { obInboxStatus: { S: 'COMPLETED' } } }
-  mockClient(client).on(PutItemCommand).rejects(Object.assign(new Error(), done))
-  const effect = vi.fn()
-  vi.stubEnv('OUTBOX_INBOX_TABLE_NAME', 'inbox')
-  const mail = defineConsumer('Mail', { events: [orderPaid], effects: 'outside' })
-  await createConsumer(mail, { OrderPaid: effect }, { client })(eventBridgeEvent(payment('o-1')))
-  return effect.mock.calls.length
 }
 
 describe('in Lambda', () => {
@@ -51,22 +34,11 @@ describe('in Lambda', () => {
     expect(writtenMetrics()).toMatchObject([line, line])
     expect(process.env[name]).toBe(value)
   })
-
-  it('the inbox skips a duplicate despite POWERTOOLS_IDEMPOTENCY_DISABLED', async () => {
-    vi.stubEnv('POWERTOOLS_IDEMPOTENCY_DISABLED', 'true')
-    expect(await effectsOfDuplicate()).toBe(0)
-    expect(process.env['POWERTOOLS_IDEMPOTENCY_DISABLED']).toBe('true')
-  })
 })
 
 describe('in a unit test', () => {
   it('POWERTOOLS_METRICS_DISABLED switches the metrics off', () => {
     vi.stubEnv('POWERTOOLS_METRICS_DISABLED', 'true')
     expect(writtenMetrics()).toEqual([])
-  })
-
-  it('POWERTOOLS_IDEMPOTENCY_DISABLED switches the inbox off', async () => {
-    vi.stubEnv('POWERTOOLS_IDEMPOTENCY_DISABLED', 'true')
-    expect(await effectsOfDuplicate()).toBe(1)
   })
 })

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { defineConsumer, deliveryOf, PermanentError, RetryLaterError } from '../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { emittedWarnings } from '../support/output.js'
 
 // The handlers suit both inboxes, so they take no `tx`, which gets a warning.
@@ -39,10 +40,14 @@ describe.each(['transaction', 'outside'] as const)("a recorded consumer with the
     expect(told).toEqual([false, true])
   })
 
-  it('runs a first try after two days, and a retry only without outside effects', async () => {
-    const { handler, deadLetters } = throwing(new RangeError())
+  it('runs a first try after two days, and a late retry only without outside effects', async () => {
+    const clock = new FakeClock(Date.now())
+    const OrderPaid = () => Promise.reject(new RangeError())
+    const { handler, deadLetters } = recordConsumer(payments, { OrderPaid }, { clock })
     const late = { attempt: 2, sentAt: new Date(Date.now() - 48 * 3_600_000) }
-    for (let times = 0; times < 2; times += 1) await handler(sqsEvent([eventBridgeEvent(event)], late))
+    await handler(sqsEvent([eventBridgeEvent(event)], late))
+    clock.advance(24 * 3_600_000)
+    await handler(sqsEvent([eventBridgeEvent(event)], late))
     expect(deadLetters.map(({ reason }) => reason)).toEqual([
       'RangeError',
       effects === 'outside' ? 'RetryTooLate' : 'RangeError',

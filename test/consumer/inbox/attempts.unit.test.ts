@@ -190,7 +190,7 @@ it('without `attempts`, a run that follows a race for the position gets the data
 })
 
 it.each([
-  ['outside', 2],
+  ['outside', 0],
   ['repeatable', 2],
   ['transaction', 0],
   ['transaction', 1.5],

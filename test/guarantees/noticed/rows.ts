@@ -260,15 +260,6 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
       isException: (_, { isCold }) => isCold,
     },
   ],
-  inboxUnread: [
-    {
-      ...failing,
-      title: 'its retry may be too late, and the inbox cannot be read',
-      kinds: { outside: KINDS.outside, 'outside FIFO': { ...KINDS.outside, fifo: true } },
-      begin: ({ send }) => send('stuck', { age: 2 * DAY, wasReceived: true }),
-      request: denies(/^GetItem.*#stuck/),
-    },
-  ],
   inProgress: [
     {
       ...failing,
@@ -280,7 +271,7 @@ export const STUCK: Record<ReturnReason | 'notSettled', readonly [StuckRow, ...S
           obInboxStatus: { S: 'INPROGRESS' },
           obInProgressUntil: { N: `${Date.now() + HOUR * 1000}` },
         }
-        if (/^PutItem.*#stuck/.test(request))
+        if (/^UpdateItem.*#stuck/.test(request))
           fail(Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item }))
       },
     },

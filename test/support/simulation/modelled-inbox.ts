@@ -51,25 +51,27 @@ export class ModelledInbox {
     return stored?.['obVersion'] === values?.[':version'] && (stored === undefined) === (values === undefined)
   }
 
-  /** The record of an outside effect is put as a lock, and then completed, unlocked or deleted. */
+  /** The record of an outside effect is claimed by an update, and then completed, unlocked or deleted. */
   #answerOnEffect(command: string, { Key, Item, ExpressionAttributeValues: values }: Request): object {
     const key = (Key ?? Item)?.['pk']?.S
     const stored = this.#effects.get(key)
     if (command === 'GetItemCommand') return { Item: stored }
-    if (command === 'UpdateItemCommand') {
-      const { obInProgressToken: _, ...rest } = stored ?? {}
-      this.#effects.set(key, { ...rest, obInboxStatus: { S: 'COMPLETED' } })
-      return {}
-    }
-    const token = stored?.['obInProgressToken']?.S
+    const isClaim = command === 'UpdateItemCommand'
     const isUnlocked =
       stored?.['obInboxStatus']?.S === 'INPROGRESS' && Number(stored['obInProgressUntil']?.N) < Date.now()
-    const takesLock = values?.[':begun'] !== undefined
-    const isAllowed = takesLock ? stored === undefined || isUnlocked : token === values?.[':token']?.S
-    if (!isAllowed)
+    const hasLock = values === undefined || stored?.['obInProgressToken']?.S === values[':token']?.S
+    if (!(isClaim ? stored === undefined || isUnlocked : hasLock))
       throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: stored })
-    if (Item === undefined) this.#effects.delete(key)
+    if (isClaim)
+      this.#effects.set(key, {
+        obFirstTriedAt: values[':now'],
+        ...stored,
+        obInboxStatus: values[':begun'],
+        obInProgressUntil: values[':until'],
+        obInProgressToken: values[':token'],
+      })
+    else if (Item === undefined) this.#effects.delete(key)
     else this.#effects.set(key, Item)
-    return takesLock ? { Attributes: stored } : {}
+    return isClaim ? { Attributes: stored } : {}
   }
 }
