@@ -56,10 +56,14 @@ export class ModelledInbox {
     const key = (Key ?? Item)?.['pk']?.S
     const stored = this.#effects.get(key)
     if (command === 'GetItemCommand') return { Item: stored }
+    if (values?.[':completed'] !== undefined) {
+      this.#effects.set(key, { obInboxStatus: values[':completed'] })
+      return {}
+    }
     const isClaim = command === 'UpdateItemCommand'
     const isUnlocked =
       stored?.['obInboxStatus']?.S === 'INPROGRESS' && Number(stored['obInProgressUntil']?.N) < Date.now()
-    const hasLock = values === undefined || stored?.['obInProgressToken']?.S === values[':token']?.S
+    const hasLock = stored?.['obInProgressToken']?.S === values?.[':token']?.S
     if (!(isClaim ? stored === undefined || isUnlocked : hasLock))
       throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: stored })
     if (isClaim)
