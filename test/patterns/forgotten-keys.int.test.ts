@@ -3,6 +3,7 @@
 // test/guarantees/provider-keys.unit.test.ts tries the other kinds of consumer, and crashes.
 
 import { Lambda } from '@aws-sdk/client-lambda'
+import { SQS } from '@aws-sdk/client-sqs'
 import { defineConsumer } from 'serverless-outbox'
 import { beforeAll, expect, it } from 'vitest'
 import { orderPlaced } from '../docs/contexts/docs/order-writer.js'
@@ -70,6 +71,22 @@ it.each(CONSUMERS)(
   '%s charges for the event whose first try came during the trouble, or after it',
   (consumer) => {
     expect(countCharges(consumer, 'second')).toBe(1)
+  },
+)
+
+it.each(CONSUMERS)(
+  "a redrive in the SQS console does not charge again for %s's dead letter",
+  async (consumer) => {
+    const sqs = new SQS(cloud.clientConfig)
+    const arnOf = (queue: string) => cloud.attribute(`Shop/Outbox/${consumer}/${queue}`, 'Arn')
+    const countRefusals = () =>
+      cloud.logLines(`Shop/${consumer}Function`).filter((line) => line.includes('RetryTooLate')).length
+    const before = countRefusals()
+    await sqs.startMessageMoveTask({ SourceArn: arnOf('DeadLetterQueue'), DestinationArn: arnOf('Queue') })
+    sqs.destroy()
+    await cloud.clock.advance('1m')
+    expect(countRefusals()).toBeGreaterThan(before)
+    expect(countCharges(consumer, 'first')).toBe(1)
   },
 )
 

@@ -22,7 +22,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     )
     .option(
       '--include-old',
-      "with --from, also send events that the consumer's inbox may have forgotten, and outside effects first tried over a day ago",
+      "with --from, also send events that the consumer's inbox may have forgotten, and outside effects first tried longer ago than its giveUpAfter",
     )
     .option('--consumer-stack <name>', 'look for the consumer in this stack', stackArgument)
     .option('--to-queue <url>', "the consumer's queue, if its function reads several", tidy)

@@ -33,6 +33,8 @@ interface Subscription {
   readonly consumer: ConsumerQueue
   readonly undeliveredUrl: string
   readonly findRepeats: FindRepeats
+  /** When the operator passed `--include-old`, if they did. */
+  readonly includedAt?: number
 }
 
 /**
@@ -102,7 +104,7 @@ async function findSubscription(
 /** @throws the SDK's error */
 export async function sendUndelivered(
   run: Omit<RecoverRun, 'name'>,
-  { eventBusArn, consumer, undeliveredUrl, findRepeats }: Subscription,
+  { eventBusArn, consumer, undeliveredUrl, findRepeats, includedAt }: Subscription,
   { isInterrupted, note, progress }: Feedback,
 ): Promise<Recovered> {
   const { clients, outbox, options } = run
@@ -110,7 +112,7 @@ export async function sendUndelivered(
   const sqs = new SQSClient({ ...clients.settings, maxAttempts: 1 })
   const finder = new EventFinder({ clients, s3, outbox, mayScan: options.scan === true })
   const recovery = new Recovery({
-    target: queueTarget({ client: sqs, ...consumer, eventBusArn }),
+    target: queueTarget({ client: sqs, ...consumer, eventBusArn, includedAt }),
     find: async (events) =>
       new Map([...(await finder.find(events)), ...(await findRepeats(events.map(({ eventId }) => eventId)))]),
     isFifo: consumer.isFifo,

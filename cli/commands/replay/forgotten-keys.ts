@@ -1,5 +1,6 @@
-// A provider may have forgotten the idempotency key of an event that a consumer tried over a day ago, as `old-tries.ts`
-// explains. A replay of such an event needs `--include-old`. With `--subscribed`, the event is left out instead.
+// A provider may have forgotten the idempotency key of an event that a consumer tried long ago, as `old-tries.ts` explains.
+// A replay of such an event needs `--include-old`. With `--subscribed`, the event is left out instead. A bus cannot carry
+// that flag to the consumer, so a replay to the bus is incomplete even with it.
 
 import { isNotFound } from '../../../lib/errors.js'
 import { BATCH_GET_MAX_KEYS } from '../../../lib/limits.js'
@@ -8,14 +9,22 @@ import { matchesFilters } from '../../replay/filters.js'
 import type { ReplaySource } from '../../replay/source.js'
 import { ignoreDenials } from '../denied-reads.js'
 import { CliError, isDenied } from '../errors.js'
-import { findOldTries, keysKnownSince } from '../shared/consumers/old-tries.js'
+import { inlineCommand } from '../printed-command.js'
+import { findOldTries, oldTriesBefore, tooLongAgo } from '../shared/consumers/old-tries.js'
 import { type Consumer, type ConsumerAddress, explainReadError } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from '../shared/deployment/routes.js'
+import { shellWord } from '../text.js'
 import { getsReplay, type Replay, sourceBefore } from './forgotten-events.js'
 
 const RISK = 'The provider may have forgotten the idempotency key, so the effect could happen again'
 const MAX_NAMED = 5
+
+/** A consumer, and why it would refuse an event of the replay. */
+interface OldTries {
+  readonly name: string
+  readonly why: string
+}
 
 /**
  * Undefined if no outside effect of the replay has an old, unfinished try.
@@ -29,14 +38,41 @@ export async function describeForgottenKeys(
   to: ConsumerAddress | undefined,
   now: number,
 ): Promise<string | undefined> {
-  const { plan, found, before } = replay
-  if (plan.subscribed || before?.isStarted) return undefined
-  if ((Date.parse(found.oldest ?? '') || 0) >= keysKnownSince(now)) return undefined
+  const [first] = await findConsumersWithOldTries(deployment, replay, to, now)
+  return first && `${first.why}. ${RISK}. A real run needs --include-old`
+}
+
+/**
+ * For a replay to the bus with `--include-old`: one sentence for each consumer that will refuse an old event.
+ *
+ * @throws what the source throws, the SDK's error
+ */
+export async function describeUnreachedConsumers(
+  deployment: Deployment,
+  replay: Replay,
+  now: number,
+): Promise<string[]> {
+  const found = await findConsumersWithOldTries(deployment, replay, undefined, now)
+  return found.map(
+    ({ name, why }) =>
+      `${why}. --include-old does not reach a consumer through the bus, so such an event becomes a dead letter with ` +
+      `RetryTooLate. To try it again, run ${inlineCommand(`redrive --consumer ${shellWord(name)} <event> --include-old`)}`,
+  )
+}
+
+async function findConsumersWithOldTries(
+  deployment: Deployment,
+  replay: Replay,
+  to: ConsumerAddress | undefined,
+  now: number,
+): Promise<OldTries[]> {
+  if (replay.plan.subscribed || replay.before?.isStarted) return []
+  const found: OldTries[] = []
   for (const consumer of await ignoreDenials(() => findOutsideReceivers(deployment, to))) {
     const why = await describeOldTries(deployment, consumer, replay, now)
-    if (why !== undefined) return `${why}. ${RISK}. A real run needs --include-old`
+    if (why !== undefined) found.push({ name: consumer.name, why })
   }
-  return undefined
+  return found
 }
 
 async function describeOldTries(
@@ -45,8 +81,10 @@ async function describeOldTries(
   replay: Replay,
   now: number,
 ): Promise<string | undefined> {
-  const mayHaveTried = `${consumer.name} may have tried an event's outside effect over a day ago`
-  const source = sourceBefore(replay, keysKnownSince(now))
+  const oldBefore = oldTriesBefore(consumer, now)
+  if ((Date.parse(replay.found.oldest ?? '') || 0) >= oldBefore) return undefined
+  const mayHaveTried = `${consumer.name} may have tried an event's outside effect ${tooLongAgo(consumer)}`
+  const source = sourceBefore(replay, oldBefore)
   if (source === undefined) return `${mayHaveTried}, and EventBridge does not say which events it sends`
   const tried: string[] = []
   for await (const eventIds of readEventIds(source, replay))
@@ -58,7 +96,7 @@ async function describeOldTries(
     }
   if (tried.length === 0) return undefined
   const more = tried.length > MAX_NAMED ? ` and ${tried.length - MAX_NAMED} more` : ''
-  return `${consumer.name} first tried ${tried.slice(0, MAX_NAMED).join(', ')}${more} over a day ago, and has not finished`
+  return `${consumer.name} first tried ${tried.slice(0, MAX_NAMED).join(', ')}${more} ${tooLongAgo(consumer)}, and has not finished`
 }
 
 /** The events that the replay has yet to send, in batches. */

@@ -41,17 +41,24 @@ async function copy(Items: Record<string, unknown>[], isInterrupted = false) {
   return table.commandCalls(PutCommand).map(({ args }) => args[0].input)
 }
 
-it("copies finished work into the other table's layout, and then records that it is done", async () => {
+it("copies records and positions into the other table's layout, and then records that it is done", async () => {
   const written = await copy([
     { pk: 'INBOX#Old#e1', obHandledAt: 'then', expiresAt: 5 },
     { pk: 'INBOX#Old#outside#e2', obInboxStatus: 'COMPLETED', expiresAt: 6 },
-    { pk: 'INBOX#Old#outside#e3', obInboxStatus: 'INPROGRESS' },
+    { pk: 'INBOX#Old#outside#e3', obInboxStatus: 'INPROGRESS', obInProgressUntil: 30 },
     { pk: 'INBOX#Old#HELD#hash#2.0', expiresAt: 7 },
     { pk: 'INBOX-ORDER#Old#Order#42', obVersion: 1, obIndex: 0 },
   ])
   expect(written.map(({ Item }) => Item)).toEqual([
     { PK: 'INBOX#New#e1', SK: 'INBOX', obHandledAt: 'then', ttl: 5 },
     { PK: 'INBOX#New#outside#e2', SK: 'INBOX', obInboxStatus: 'COMPLETED', ttl: 6 },
+    {
+      PK: 'INBOX#New#outside#e3',
+      SK: 'INBOX',
+      obInboxStatus: 'INPROGRESS',
+      obInProgressUntil: 0,
+      obFirstTriedAt: 30,
+    },
     { PK: 'INBOX-ORDER#New#Order#42', SK: 'ORDER', obVersion: 1, obIndex: 0 },
     expect.objectContaining({ PK: 'INBOX#New#RECOVERED#inbox:own/Old#0', ttl: 60 }),
   ])

@@ -181,5 +181,5 @@ it('leaves an outside effect of which only the inbox knows that it was tried ove
     clock: new FakeClock(Date.now() + 2 * 86_400_000),
   })
   expect(versions).toEqual([2])
-  expect(Object.keys(left)).toEqual([expect.stringContaining('its first try is over a day old')])
+  expect(Object.keys(left)).toEqual([expect.stringContaining('it was first tried over 1 d 0 h ago')])
 })

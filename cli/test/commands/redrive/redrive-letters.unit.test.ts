@@ -331,7 +331,7 @@ describe('an outside effect whose provider may have forgotten its key', () => {
     const { redrive, sent } = setUp()
     expect(await redrive()).toMatchObject({
       code: 1,
-      out: expect.stringMatching(/a1 {2}its first try is over a day old.*use --include-old/),
+      out: expect.stringMatching(/a1 {2}it was first tried over 1 d 0 h ago.*use --include-old/),
     })
     expect(sent).toEqual(['b1'])
   })
@@ -367,7 +367,7 @@ describe('an outside effect whose provider may have forgotten its key', () => {
       .resolves({ Responses: { inbox: [record('a1', 1.1 * DAY), record('b1', 0.2 * DAY)] } })
     expect(await redrive()).toMatchObject({
       code: 1,
-      out: expect.stringContaining('skipped  a1  its first try is over a day old'),
+      out: expect.stringContaining('skipped  a1  it was first tried over 1 d 0 h ago'),
     })
     expect(sent).toEqual(['b1'])
   })
@@ -399,6 +399,32 @@ describe('an outside effect whose provider may have forgotten its key', () => {
     const { redrive, sent } = setUpDeadLetters(letters, [], { effects: 'outside' })
     await redrive()
     expect(sent.toSorted()).toEqual(['b1', 'c1'])
+  })
+
+  it("is old as soon as its consumer's `giveUpAfter` has passed", async () => {
+    const letters = [firstTried('a1', 3_601_000), firstTried('b1', 3_599_000)]
+    const { redrive, sent } = setUpDeadLetters(letters, [], { effects: 'outside', giveUpSeconds: 3_600 })
+    expect(await redrive()).toMatchObject({ code: 1 })
+    expect(sent).toEqual(['b1'])
+  })
+
+  it('carries --include-old to the consumer', async () => {
+    const { redrive, sqs } = setUp()
+    await redrive(['a1'], { includeOld: true })
+    expect(sqs.commandCalls(SendMessageCommand)[0]?.args[0].input.MessageAttributes).toEqual({
+      firstReceivedAt: expect.anything(),
+      outboxIncludedAt: timeBefore(0),
+    })
+  })
+
+  it('stays, and fails the command, if its message has no room for --include-old', async () => {
+    const ten = Object.fromEntries(Array.from({ length: 10 }, (_, at) => [`own${at}`, timeBefore(0)]))
+    const { redrive, sent } = setUpDeadLetters([movedBySqs('a1', 2 * DAY, ten)], [], { effects: 'outside' })
+    expect(await redrive([], { includeOld: true })).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('has no room for the attribute'),
+    })
+    expect(sent).toEqual([])
   })
 
   it('keeps the time of its first try on the message, for its next dead letter', async () => {

@@ -20,8 +20,8 @@ async function resend(consumer: string) {
   return result
 }
 
-async function runPrintedReplay(printed: string) {
-  const [, command = ''] = /`outbox (replay --to .*? --include-old)/.exec(printed) ?? []
+async function runPrintedResend(printed: string) {
+  const [, command = ''] = /`outbox (verify .*? --include-old)/.exec(printed) ?? []
   const result = await cli([...command.split(' '), '--yes'])
   await cloud.clock.advance('1m')
   return result
@@ -45,20 +45,27 @@ it("keeps a FIFO consumer's later events of that aggregate behind it", async () 
   })
   expect(refused.error).toContain('Later events of the same aggregates wait too.')
 
-  expect(await runPrintedReplay(refused.error)).toMatchObject({
+  expect(await runPrintedResend(refused.error)).toMatchObject({
     code: 0,
-    error: expect.not.stringContaining('onReplay'),
+    error: expect.stringContaining('Mail will get 1 event that it first tried over 23 h'),
   })
-  expect(await resend('Mail')).toMatchObject({ code: 0 })
   expect(await effects('Mail', 'stuck')).toEqual([1, 1, 2])
 })
 
-it('prints a replay, which says that the handler may ignore it', async () => {
+it('prints a resend with --include-old, which reaches a handler that ignores replays', async () => {
   await publish(order('Moved', 'ignored', 1, losesAnswer()))
   await purge('Shop/Outbox/Shipping')
   await cloud.clock.skip('25h')
 
-  const replayed = await runPrintedReplay((await resend('Shipping')).error)
-  expect(await effects('Shipping', 'ignored')).toEqual([1])
-  expect(replayed.error).toContain("A handler with `onReplay: 'ignore'` discards replayed events")
+  const refused = await resend('Shipping')
+  expect([refused.code, await effects('Shipping', 'ignored')]).toEqual([1, [1]])
+  expect(await runPrintedResend(refused.error)).toMatchObject({ code: 0 })
+  expect(await effects('Shipping', 'ignored')).toEqual([1, 1])
+})
+
+it('refuses --include-old without --resend', async () => {
+  expect(await cli(['verify', '--include-old'])).toMatchObject({
+    code: 2,
+    error: expect.stringContaining('--include-old only works with --resend'),
+  })
 })

@@ -120,9 +120,9 @@ describe('an outside effect whose try has failed, and whose message was lost', (
     return event.eventId
   }
 
-  it('is replayed without a question on its first day', async () => {
+  it('is replayed without a question before `giveUpAfter`', async () => {
     await loseAnswer('young')
-    await cloud.clock.skip('23h')
+    await cloud.clock.skip('22h')
     expect(await run('replay --aggregate Order/young --to Mail --yes')).toMatchObject({ code: 0 })
     expect(await effects('Mail', 'young')).toEqual([1, 1])
   })
@@ -138,7 +138,7 @@ describe('an outside effect whose try has failed, and whose message was lost', (
 
     expect(await run('replay --aggregate Order/tried --to Mail --yes')).toMatchObject({
       code: 1,
-      error: expect.stringContaining(`Mail first tried ${eventId} over a day ago`),
+      error: expect.stringContaining(`Mail first tried ${eventId} over 23 h`),
     })
     expect(await run('replay --aggregate Order/tried --to Mail --subscribed --yes')).toMatchObject({
       out: expect.stringContaining('1 perhaps handled'),
@@ -149,7 +149,7 @@ describe('an outside effect whose try has failed, and whose message was lost', (
     expect(resent).toMatchObject({ code: 1, error: expect.stringContaining('Mail will not get 1 event') })
     expect([await effects('Mail', 'tried'), await effects('Mail', 'untried')]).toEqual([[1], [1]])
 
-    const [, command] = /`outbox (replay --to Mail .* --include-old)/.exec(resent.error) ?? []
+    const [, command] = /`outbox (verify .* --include-old)/.exec(resent.error) ?? []
     expect(await run(`${command} --yes`)).toMatchObject({ code: 0 })
     expect(await effects('Mail', 'tried')).toEqual([1, 1])
   })
