@@ -46,11 +46,11 @@ describe('the compensation recipe', () => {
     expect(await resultOf('twice')).toEqual(BOOKED)
   })
 
-  it("keeps a refused order cancelled, although the inbox's record fails and the courier would now accept", async () => {
+  it('keeps a refused order cancelled, although its event comes again and the courier would now accept', async () => {
     const refusal = provider.fail('bookings', { only: 'POST', status: 422 })
-    const unrecorded = weekend.failInboxRecord('Shop/Book')
     await pack('refused')
-    await weekend.endAfter('15m', refusal, unrecorded)
+    await weekend.endAfter('1m', refusal)
+    await weekend.publish(orderPacked, { aggregateId: 'refused', aggregateVersion: 1, data: {} })
     expect(await resultOf('refused')).toEqual(CANCELLED)
   })
 
@@ -79,14 +79,12 @@ describe('the compensation recipe', () => {
     const failures = [
       provider.fail('bookings', { only: '"given-up"' }),
       weekend.failWrites('Shop/Book', 'ORDER#unsaved', 'outcome'),
-      weekend.failInboxRecord('Shop/Book'),
     ]
-    for (const id of ['given-up', 'unsaved', 'unrecorded']) await pack(id)
+    for (const id of ['given-up', 'unsaved']) await pack(id)
     await weekend.endAfter('3d', ...failures)
     await weekend.redrive('Booking')
     expect(await resultOf('given-up')).toEqual(CANCELLED)
     expect(await resultOf('unsaved')).toEqual(CANCELLED)
-    expect(await resultOf('unrecorded')).toEqual(BOOKED)
   })
 })
 
@@ -205,4 +203,20 @@ describe("the guide's receipt", () => {
     await weekend.endAfter('25h', lost)
     expect(countEffects('mails', 'unanswered')).toBe(1)
   })
+})
+
+it("the guide's label is bought and saved once, although saving fails until a redrive on the third day", async () => {
+  const bought = provider.effects('labels').length
+  const failure = weekend.failWrites('Shop/Labels', 'LABEL#unsaved')
+  await place('unsaved')
+  await weekend.endAfter('3d', failure)
+  await weekend.redrive('Labels')
+  const trackingCodes = (await weekend.items('LABEL#unsaved')).map(({ trackingCode }) => trackingCode)
+  expect(trackingCodes).toHaveLength(1)
+  expect(
+    provider
+      .effects('labels')
+      .slice(bought)
+      .map(({ id }) => id),
+  ).toEqual(trackingCodes)
 })

@@ -9,7 +9,9 @@ import { orderPacked } from '../../examples/recipes/compensation/definitions.js'
 import { renewalDue } from '../../examples/recipes/payment/definitions.js'
 import { FakeProvider, PROVIDER_URL } from './fake-provider.js'
 
-const current = vi.hoisted(() => ({}) as { outbox: Outbox })
+const current = vi.hoisted(
+  () => ({}) as { outbox: Outbox; items: object; recorders: { events: readonly object[] }[] },
+)
 
 // A recipe's `handler` becomes a function that makes a recorded consumer with the recipe's own handlers and options.
 vi.mock('serverless-outbox', async (importOriginal) => ({
@@ -20,9 +22,12 @@ vi.mock('serverless-outbox', async (importOriginal) => ({
     }),
   },
   createConsumer:
-    (...args: Parameters<typeof recordConsumer>) =>
-    () =>
-      recordConsumer(...args),
+    (definition, handlers, { onReplay } = {}) =>
+    () => {
+      const recorder = recordConsumer(definition, () => handlers, { onReplay, items: current.items })
+      current.recorders.push(recorder)
+      return recorder
+    },
 }))
 
 const TableName = 'subscriptions'
@@ -36,10 +41,13 @@ const { handler: charger } = await import('../../examples/recipes/payment/charge
 
 const DAY = 86_400_000
 
-/** Each delivery meets an empty inbox, as it does if no earlier try has finished. */
+/** Each delivery meets an empty inbox, so only the recipe's own items remember it. */
 function deliver(handler: unknown, event: object): Promise<void> {
   return (handler as () => { deliver(event: object): Promise<void> })().deliver(event)
 }
+
+/** Lets so much time pass that the provider has forgotten the key, and an inbox the event. */
+const forget = () => vi.setSystemTime(Date.now() + 36 * DAY)
 
 const replay = (handler: unknown, event: OutboxEvent): Promise<void> =>
   deliver(handler, eventBridgeEvent(event, { isReplay: true }))
@@ -50,8 +58,9 @@ async function setUp(item: { TableName?: string; Item: Record<string, unknown> }
     vi.useRealTimers()
     vi.unstubAllGlobals()
   })
-  const { outbox, events, items } = recordOutbox()
-  current.outbox = outbox
+  const writer = recordOutbox()
+  const { outbox, items } = writer
+  Object.assign(current, { outbox, items, recorders: [writer] })
   await outbox.transact((tx) => tx.put(item))
 
   const provider = new FakeProvider(() => Date.now())
@@ -67,7 +76,8 @@ async function setUp(item: { TableName?: string; Item: Record<string, unknown> }
   return {
     outbox,
     provider,
-    published: (type: string) => events.filter(({ eventType }) => eventType === type),
+    published: (type: string) =>
+      current.recorders.flatMap(({ events }) => events).filter(({ eventType }) => eventType === type),
     readItem: () => items.get({ TableName: item.TableName, Key }),
     /** Runs `work` after the provider has served its next request, and before the response arrives. */
     duringNextCall: (work: () => Promise<void>) => interruptions.push(work),
@@ -172,7 +182,7 @@ describe('the payment recipe', () => {
     await expect(deliver(charger, renewal.due)).rejects.toThrow('fetch failed')
     lost.end()
 
-    vi.setSystemTime(Date.now() + 3 * DAY) // the provider has forgotten the key
+    forget()
     const search = renewal.provider.fail('charges', { only: 'GET', ...failure })
     await expect(deliver(charger, renewal.due)).rejects.toThrow(/Searching for a charge|fetch failed/)
     search.end()
@@ -198,7 +208,7 @@ describe('the payment recipe', () => {
     const renewal = await setUpRenewal()
     renewal.provider.chargeStatus = first
     await expect(deliver(charger, renewal.due)).rejects.toThrow(first)
-    vi.setSystemTime(Date.now() + 3 * DAY)
+    forget()
     await expect(deliver(charger, renewal.due)).rejects.toThrow(first)
     expect(renewal.count()).toEqual({ charges: 1, paidMonths: 0, RenewalSettled: 0 })
 
@@ -208,6 +218,16 @@ describe('the payment recipe', () => {
     expect(renewal.count()).toMatchObject({ charges: 1, paidMonths: outcome === 'paid' ? 1 : 0 })
   })
 
+  it('does not charge for a renewal that it has saved as declined, once the inbox has forgotten it', async () => {
+    const renewal = await setUpRenewal()
+    const declined = renewal.provider.fail('charges', { status: 402 })
+    await deliver(charger, renewal.due)
+    declined.end()
+    forget()
+    await deliver(charger, renewal.due)
+    expect(renewal.count()).toEqual({ charges: 0, paidMonths: 0, RenewalSettled: 1 })
+  })
+
   it('finds the successful charge among declined ones', async () => {
     const renewal = await setUpRenewal()
     const body = JSON.stringify({ reference: renewal.due.eventId })
@@ -215,7 +235,7 @@ describe('the payment recipe', () => {
       renewal.provider.chargeStatus = status
       await renewal.provider.answer(new Request(`${PROVIDER_URL}/charges`, { method: 'POST', body }))
     }
-    vi.setSystemTime(Date.now() + 3 * DAY)
+    forget()
     await deliver(charger, renewal.due)
     expect(renewal.count()).toEqual({ ...PAID_ONCE, charges: 3 })
   })

@@ -24,6 +24,7 @@ const EVENTS = { invoiceIssued, orderCancelled, orderPaid, orderPlaced, reminder
 /** The names that each page gives to a consumer's definition, its handler and its function. */
 const CONSUMERS = [
   [CONSUME, 'mail', 'mailHandler', 'mailFunction'],
+  [CONSUME, 'labels', 'labelHandler', 'labelFunction'],
   [CONSUME, 'billing', 'billingHandler', 'billingFunction'],
   [ORDER, 'orderList', 'handler', 'listFunction'],
   [ORDER, 'stock', 'stockHandler', 'stockFunction'],
@@ -43,6 +44,7 @@ export function setUpGuide(): Promise<BadWeekend> {
         outbox: withShorterRetries(outbox),
         table,
         notices: table,
+        shipments: table,
         [name]: definition,
         [functionName]: pageFunction(stack, definition.name, assumedCode(providerUrl) + code, exported),
       })
@@ -71,5 +73,14 @@ function assumedCode(providerUrl: string): string {
       await response.text()
       if (!response.ok) throw new Error('The provider responded with ' + response.status)
     }
+
+    async function callLabels(query, init) {
+      const response = await fetch('${providerUrl}/labels' + query, init)
+      if (!response.ok) throw new Error('The provider responded with ' + response.status)
+      return [await response.json()].flat().map(({ id }) => ({ trackingCode: id }))[0]
+    }
+    const findLabel = (reference) => callLabels('?reference=' + reference)
+    const buyLabel = (reference) =>
+      callLabels('', { method: 'POST', headers: { 'Idempotency-Key': 'label-' + reference }, body: JSON.stringify({ reference }) })
   `
 }

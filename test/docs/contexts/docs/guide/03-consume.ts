@@ -13,3 +13,6 @@ export declare function sendReceipt(
   orderId: string,
   options: { readonly idempotencyKey: string },
 ): Promise<void>
+export declare const labelFunction: IFunction
+export declare function findLabel(reference: string): Promise<{ readonly trackingCode: string } | undefined>
+export declare function buyLabel(reference: string): Promise<{ readonly trackingCode: string }>
