@@ -13,6 +13,6 @@ export async function handler({ id, text }: { readonly id: string; readonly text
       })
       tx.publish(noteWritten.create({ aggregateId: id, aggregateVersion: 1, data: { text } }))
     },
-    { idempotency: { key: `write-note:${id}`, input: text } },
+    { idempotency: { key: ['write-note', id], input: text } },
   )
 }

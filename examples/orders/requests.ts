@@ -34,7 +34,7 @@ export function idempotencyOf(event: LambdaFunctionURLEvent): Idempotency | unde
   if (!key) return undefined
   // Only the local cloud lets unsigned requests in.
   const { authorizer } = (event as LambdaFunctionURLEventWithIAMAuthorizer).requestContext
-  return { key: `${authorizer?.iam.userId ?? 'unsigned'} ${key}`, input: [event.rawPath, event.body ?? ''] }
+  return { key: [authorizer?.iam.userId ?? 'unsigned', key], input: [event.rawPath, event.body ?? ''] }
 }
 
 /** @throws HttpError 400 naming every field that is at fault */

@@ -153,7 +153,14 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: 'refusing an idempotency key with a missing part',
     file: 'lib/outbox/idempotency-key.ts',
-    text: 'pattern.test(key)',
+    text: '!isPart(part)',
+    instead: 'false',
+    killedBy: 'test/outbox/idempotency-key.unit.test.ts',
+  },
+  {
+    without: 'refusing an idempotency key whose text lacks a part',
+    file: 'lib/outbox/idempotency-key.ts',
+    text: 'lacksEnd || MISSING_VALUE.test(key)',
     instead: 'false',
     killedBy: 'test/outbox/idempotency-key.unit.test.ts',
   },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { defineConsumer, type Outbox } from '../../lib/index.js'
+import { defineConsumer, type Idempotency, type Outbox } from '../../lib/index.js'
 import { recordConsumer } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { FakeClock } from '../support/fake-clock.js'
@@ -7,7 +7,7 @@ import { FakeClock } from '../support/fake-clock.js'
 const DAY = 86_400_000
 
 type Event = { readonly eventId: string; readonly aggregateId: string }
-type Key = (event: Event) => { readonly key: string; readonly ttlSeconds?: number }
+type Key = (event: Event) => Omit<Idempotency, 'input'>
 
 const KINDS = {
   outside: { effects: 'outside' },
@@ -37,12 +37,14 @@ describe.each(Object.entries(KINDS))("the idempotency key of a handler's own tra
     return writes.length
   }
 
-  const ofEvent: Key = ({ eventId }) => ({ key: `Invoices:${eventId}` })
+  const ofEvent: Key = ({ eventId }) => ({ key: ['Invoices', eventId] })
 
   it.each<[string, Key, number, number]>([
     ["lasts for a year if it has the event's ID", ofEvent, 365, 1],
+    ['lasts for a year if a part contains that ID', ({ eventId }) => ({ key: [`bill-${eventId}`] }), 365, 1],
+    ['lasts for a year if a string contains that ID', ({ eventId }) => ({ key: `bill:${eventId}` }), 365, 1],
     ['does not last for ever', ofEvent, 367, 2],
-    ['lasts for a day without that ID', ({ aggregateId }) => ({ key: `remind:${aggregateId}` }), 1, 2],
+    ['lasts for a day without that ID', ({ aggregateId }) => ({ key: ['remind', aggregateId] }), 1, 2],
     ['lasts for its own `ttlSeconds`', (event) => ({ ...ofEvent(event), ttlSeconds: 60 }), 0.5, 2],
   ])('%s', async (_, keyOf, days, commits) => {
     expect(await countCommits(keyOf, days)).toBe(commits)

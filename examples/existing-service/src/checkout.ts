@@ -14,7 +14,7 @@ export async function handler({
   // All of a user's checkouts look alike, so only the client can say which one is a repeat.
   const key = Object.entries(headers ?? {}).find(([name]) => /^idempotency-key$/i.test(name))?.[1]
   if (!key) return respond(400, { message: 'Expected an `Idempotency-Key` header' })
-  const idempotency = { key: `${userName}:${key}`, input: ['check out', userName] }
+  const idempotency = { key: [userName, key], input: ['check out', userName] }
   try {
     return respond(202, await outbox.transact((tx) => checkOut(userName, tx), { idempotency }))
   } catch (error) {

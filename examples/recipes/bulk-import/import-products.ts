@@ -18,7 +18,7 @@ const PART_SIZE = 40
 export async function importProducts(outbox: Outbox, importId: string, products: Product[]): Promise<void> {
   for (let start = 0; start < products.length; start += PART_SIZE) {
     const part = products.slice(start, start + PART_SIZE)
-    const key = `import-products:${importId}:${start}` // one key for each part
+    const key = ['import-products', importId, start] // one key for each part
     await outbox.transact(
       (tx) => {
         for (const { sku, cents } of part) {

@@ -41,7 +41,7 @@ app.post('/tickets', async (c) => {
   if (data === undefined) return c.json({ error: 'Send a subject' }, 400)
 
   const { tenant, user } = c.var.caller
-  const key = JSON.stringify([tenant, user, header])
+  const key = [tenant, user, header]
   // Not `data`: if a deployment changes the schema, a true repeat would have other input.
   const input = ['POST /tickets', await c.req.text()]
   const ticket = await outbox.transact(

@@ -34,6 +34,6 @@ export async function handler({ id, text }: { id: string; text: string }): Promi
       })
       tx.publish(reportFiled.create({ aggregateId: id, aggregateVersion: 1, data: { bucket, key } }))
     },
-    { idempotency: { key: `report:${id}`, input: text } },
+    { idempotency: { key: ['report', id], input: text } },
   )
 }

@@ -12,14 +12,14 @@ export async function publishRecords(
   { outbox, eventsOf }: Publisher,
 ): Promise<void> {
   // Every reader of a stream gets the same `eventID`, so the key also names the function.
-  const publisherId = process.env['PUBLISHER_ID']
+  const publisherId = process.env['PUBLISHER_ID'] ?? ''
   if (!publisherId)
     throw new Error("Expected PUBLISHER_ID. Add fn.addEnvironment('PUBLISHER_ID', fn.node.addr) to the stack")
 
   async function publishInOrder(changes: DynamoDBRecord[]): Promise<void> {
     for (const record of changes) {
       // The key outlasts the stream, which keeps a record for a day.
-      const idempotency = { key: `${publisherId}:${record.eventID}`, input: null, ttlSeconds: 2 * 86_400 }
+      const idempotency = { key: [publisherId, record.eventID ?? ''], input: null, ttlSeconds: 2 * 86_400 }
       try {
         const events = [...(await eventsOf(record))] // throws if it is not a list
         if (events.length > 0) await outbox.transact((tx) => tx.publish(...events), { idempotency })
