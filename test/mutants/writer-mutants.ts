@@ -207,11 +207,11 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/outbox/transaction.unit.test.ts',
   },
   {
-    without: 'refusing an object that was changed after its put',
-    file: 'lib/outbox/added-action.ts',
-    text: 'changed === undefined',
-    instead: 'true',
-    killedBy: 'test/outbox/added-action.unit.test.ts',
+    without: 'saving an object as it was at its put',
+    file: 'lib/outbox/transaction-state.ts',
+    text: '{ [kind]: copy }',
+    instead: '{ [kind]: action }',
+    killedBy: 'test/outbox/transaction.copies.unit.test.ts',
   },
   {
     without: 'refusing a write after a failed read',
@@ -235,10 +235,10 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/outbox/storable-copy.int.test.ts',
   },
   {
-    without: 'refusing half of a surrogate pair',
+    without: 'refusing half of a surrogate pair in a key',
     file: 'lib/outbox/storable-copy.ts',
-    text: 'LONE_SURROGATE.test(text)',
-    instead: 'false',
+    text: 'checkIdentifiers(action, keys)',
+    instead: '',
     killedBy: 'test/outbox/storable-copy.int.test.ts',
   },
   {

@@ -53,7 +53,7 @@ describe('the events of a transaction', () => {
     })
     const items = requests()[0]?.items ?? []
     // The caller's actions come first and keep their order, because `details.action` is an index into them.
-    expect(items[0]?.Put?.Item).toMatchObject({ pk: 'a', sk: 'b' })
+    expect(items[0]?.Put?.Item).toEqual({ pk: 'a', sk: 'b', obRevision: expect.any(String) })
     expect(positions(items.slice(1))).toEqual(numbered)
   })
 

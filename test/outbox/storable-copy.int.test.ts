@@ -1,10 +1,11 @@
 import { inspect } from 'node:util'
 import * as fc from 'fast-check'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Transaction } from '../../lib/index.js'
-import { recordOutbox } from '../../lib/testing/index.js'
+import { defineConsumer, type Transaction } from '../../lib/index.js'
+import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { setUpReads } from './set-up-reads.js'
+import { anythingGoes } from '../support/events.js'
+import { newEvent, setUpReads } from './set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 afterEach(() => vi.unstubAllEnvs())
@@ -28,6 +29,7 @@ async function setUp() {
   return { ...app, storedValue: async () => (await app.stored(Key))?.['value'] }
 }
 
+const HALF = '👋'.slice(0, 1)
 const buffer = Uint8Array.of(1, 2, 3, 4).buffer
 
 it.each<[string, unknown, unknown]>([
@@ -43,6 +45,8 @@ it.each<[string, unknown, unknown]>([
     { constructor: { name: 'String' } },
   ],
   ['an emoji', '👋', '👋'],
+  ['a text that was cut inside an emoji', [`Hi ${HALF}`], ['Hi \ufffd']],
+  ['a Set of such texts', new Set([HALF, '\udc4b']), new Set(['\ufffd'])],
 ])('%s is stored whole by each kind of write, and by the recorder', async (_, value, expected) => {
   const { outbox, seed, storedValue } = await setUp()
   for (const write of [put(value), set(value), afterRead(put(value)), afterRead(set(value))]) {
@@ -74,7 +78,8 @@ describe('a value that the SDK would change', () => {
     ['an array with a hole', Object.assign([], { 1: 'secret' })],
     ['an array with a function', [() => 1, 'secret']],
     ['a member named `__proto__`', JSON.parse('{"__proto__":"secret"}')],
-    ['half of a surrogate pair', 'secret 👋'.slice(0, -1)],
+    ['a raw JSON value', JSON.rawJSON('"secret"')],
+    ['half of a surrogate pair in the key of a Map', new Map([[`secret ${HALF}`, 1]])],
     ['half of a surrogate pair in a name', { ['secret 👋'.slice(0, -1)]: 1 }],
   ])("is refused with the attribute's name, and without data: %s", async (_, value) => {
     const { outbox, writes } = recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
@@ -165,8 +170,9 @@ it('a random value is refused, or read back as DynamoDB holds it', async () => {
     ),
   }))
 
-  /** A view is its bytes, and a `Map` is an object. Whatever else changes is a fault. */
+  /** A view is its bytes, a `Map` is an object, and half a character is U+FFFD. Whatever else changes is a fault. */
   function asHeld(given: unknown): unknown {
+    if (typeof given === 'string') return given.toWellFormed()
     if (given instanceof ArrayBuffer) return new Uint8Array(given)
     if (ArrayBuffer.isView(given)) return new Uint8Array(given.buffer, given.byteOffset, given.byteLength)
     if (given instanceof Set) return new Set(Array.from(given, asHeld))
@@ -201,4 +207,82 @@ it('an instance with only private fields is refused, even by a client that conve
   }
   const { outbox } = recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
   await expect(outbox.transact(put(new Money()))).rejects.toThrow(/`value`.*only private fields/)
+})
+
+describe('an instance that sets its own `constructor`, as a decimal of big.js does', () => {
+  class Amount {
+    readonly digits = [1, 9, 9, 9]
+    constructor() {
+      this.constructor = Amount
+    }
+  }
+
+  it('is refused, as by the SDK', async () => {
+    const { outbox, seed, storedValue } = await setUp()
+    await seed({ ...Key, value: 'before' })
+    for (const value of [new Amount(), { total: new Amount() }, { ...new Amount() }])
+      for (const write of [put(value), set(value), afterRead(put(value))])
+        await expect(outbox.transact(write)).rejects.toThrow(/value` of action 0.*an instance of a class/)
+    expect(await storedValue()).toBe('before')
+  })
+
+  it('is stored as its fields by a client that converts instances', async () => {
+    const { outbox, items } = recordOutbox({ marshallOptions: { convertClassInstanceToMap: true } })
+    await outbox.transact(put(new Amount()))
+    expect(items.get({ Key })).toEqual({ ...Key, value: { digits: [1, 9, 9, 9] } })
+  })
+})
+
+describe('half of a character', () => {
+  const cutKey = { ...Key, sk: `secret ${HALF}` }
+  const saver = defineConsumer('Saver', { events: [anythingGoes], effects: 'transaction' })
+
+  it('is stored by a handler whose event has it', async () => {
+    const { deliver, storedValue } = await setUp()
+    const errors = await deliver(({ data }, tx) => put(data)(tx), [newEvent({ preview: `Hi ${HALF}` })])
+    expect([errors, await storedValue()]).toEqual([[], { preview: 'Hi \ufffd' }])
+  })
+
+  it('matches the text that was stored for it, in a condition', async () => {
+    const { outbox, stored } = await setUp()
+    await outbox.transact(put(HALF))
+    await outbox.transact((tx) =>
+      tx.delete({
+        Key,
+        ConditionExpression: '#v = :value',
+        ExpressionAttributeNames: { '#v': 'value' },
+        ExpressionAttributeValues: { ':value': HALF },
+      }),
+    )
+    expect(await stored(Key)).toBeUndefined()
+  })
+
+  it.each<[string, (tx: Transaction) => unknown]>([
+    ['actions[0].Item.sk', (tx) => tx.put({ Item: cutKey })],
+    ['actions[0].Item.pk', (tx) => tx.put({ Item: { ...Key, pk: HALF } })],
+    ['actions[0].Key.sk', (tx) => tx.update({ Key: cutKey, UpdateExpression: 'REMOVE n' })],
+    ['actions[0].Key.id', (tx) => tx.delete({ TableName: 'other', Key: { id: HALF } })],
+    ['actions[0].Key.sk', (tx) => tx.check({ Key: cutKey, ConditionExpression: 'attribute_exists(pk)' })],
+    [
+      'actions[0].ExpressionAttributeNames.#n',
+      (tx) => tx.update({ Key, UpdateExpression: 'REMOVE #n', ExpressionAttributeNames: { '#n': HALF } }),
+    ],
+    ['Key.sk', (tx) => tx.get({ Key: cutKey })],
+  ])('is refused in a key or a name, by a writer and by a handler: %s', async (path, call) => {
+    const error = await recordOutbox()
+      .outbox.transact(call)
+      .catch((thrown) => thrown)
+    expect(error).toMatchObject({ code: 'INVALID_CONFIGURATION', details: { path } })
+    expect(error.message).toContain('`toWellFormed()`')
+    expect(inspect(error)).not.toContain('secret')
+
+    const { deliver } = recordConsumer(saver, { AnythingGoes: async (_, tx) => void (await call(tx)) })
+    await expect(deliver(newEvent())).rejects.toThrow('`toWellFormed()`')
+  })
+
+  it("is refused in a put's key under the outbox's own key names", async () => {
+    const { outbox } = recordOutbox({ keys: { partitionKey: 'id' } })
+    await outbox.transact((tx) => tx.put({ Item: { id: 'a', sk: HALF } }))
+    await expect(outbox.transact((tx) => tx.put({ Item: { id: HALF } }))).rejects.toThrow('`id` of action 0')
+  })
 })

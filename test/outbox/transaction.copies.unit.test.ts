@@ -8,7 +8,8 @@ import { canceled, rawClient, setUpOutbox } from '../support/mocked-outbox.js'
 const keyOf = (pk: string) => ({ pk, sk: 'A' })
 const book = (tx: Transaction, pk: string, values: Record<string, unknown>) =>
   tx.update({ Key: keyOf(pk), UpdateExpression: 'ADD cents :cents', ExpressionAttributeValues: values })
-const refused = (path: string) => ({ code: 'INVALID_CONFIGURATION', details: { path } })
+const booked = (...amounts: number[]) =>
+  amounts.map((cents) => ({ Update: { ExpressionAttributeValues: { ':cents': cents } } }))
 
 function transfer(tx: Transaction): void {
   const values = { ':cents': -30 }
@@ -17,69 +18,73 @@ function transfer(tx: Transaction): void {
   book(tx, 'payee', values)
 }
 
-describe('an object that is added twice with different content', () => {
-  it('is refused, and nothing is written', async () => {
+describe('an object that is added twice with different content is saved as it was at each call', () => {
+  it('by a writer', async () => {
     const { outbox, writes } = recordOutbox()
-    await expect(outbox.transact(transfer)).rejects.toMatchObject({
-      ...refused('actions[0].ExpressionAttributeValues'),
-      message: expect.stringContaining('Finish an object before you add it'),
-    })
-    expect(writes).toEqual([])
+    await outbox.transact(transfer)
+    expect(writes).toMatchObject(booked(-30, 30))
   })
 
-  it('is refused in a consumer without an outbox', async () => {
+  it('by a consumer without an outbox', async () => {
     const accounts = defineConsumer('Accounts', { events: [orderPaid], effects: 'transaction' })
     const { deliver, writes } = recordConsumer(accounts, { OrderPaid: (_, tx) => transfer(tx) })
-    await expect(deliver(payment('o-1'))).rejects.toMatchObject({ code: 'INVALID_CONFIGURATION' })
-    expect(writes).toEqual([])
+    await deliver(payment('o-1'))
+    expect(writes).toMatchObject(booked(-30, 30))
   })
 
-  it.each<[string, object, (shared: never) => unknown]>([
-    ['an object', { n: 1 }, (shared: { n: number }) => Object.assign(shared, { n: 2 })],
-    ['a list', [1], (shared: number[]) => shared.push(2)],
-    ['a Set', new Set([1]), (shared: Set<number>) => shared.add(2)],
-    ['a Map', new Map([['n', 1]]), (shared: Map<string, number>) => shared.set('n', 2)],
-    ['a Buffer', Buffer.from([1]), (shared: Buffer) => shared.fill(2)],
-  ])('is refused if it is %s deep inside two items', async (_, shared, change) => {
-    const done = recordOutbox().outbox.transact((tx) => {
+  it.each<[string, object, (shared: never) => unknown, unknown, unknown]>([
+    ['an object', { n: 1 }, (shared: { n: number }) => Object.assign(shared, { n: 2 }), { n: 1 }, { n: 2 }],
+    ['a list', [1], (shared: number[]) => shared.push(2), [1], [1, 2]],
+    ['a Set', new Set([1]), (shared: Set<number>) => shared.add(2), new Set([1]), new Set([1, 2])],
+    ['a Map', new Map([['n', 1]]), (shared: Map<string, number>) => shared.set('n', 2), { n: 1 }, { n: 2 }],
+    ['bytes', Uint8Array.of(1), (shared: Uint8Array) => shared.fill(2), Uint8Array.of(1), Uint8Array.of(2)],
+  ])('if it is %s deep inside two items', async (_, shared, change, before, after) => {
+    const { outbox, items } = recordOutbox()
+    await outbox.transact((tx) => {
       tx.put({ Item: { ...keyOf('a'), deep: [{ shared }] } })
       change(shared as never)
       tx.put({ Item: { ...keyOf('b'), shared } })
     })
-    await expect(done).rejects.toMatchObject(refused('actions[0].Item'))
+    expect(items.get({ Key: keyOf('a') })).toEqual({ ...keyOf('a'), deep: [{ shared: before }] })
+    expect(items.get({ Key: keyOf('b') })).toEqual({ ...keyOf('b'), shared: after })
   })
 
-  it('is refused in the transaction whose values a concurrent one has overwritten', async () => {
+  it('by two concurrent transactions', async () => {
     const { outbox, writes } = recordOutbox()
     const values = { ':cents': 0 }
-    const results = await Promise.allSettled(
+    await Promise.all(
       [-30, 30].map((cents) =>
         outbox.transact((tx) => book(tx, `account ${cents}`, Object.assign(values, { ':cents': cents }))),
       ),
     )
-    expect(results).toMatchObject([
-      { reason: refused('actions[0].ExpressionAttributeValues') },
-      { status: 'fulfilled' },
-    ])
-    expect(writes).toMatchObject([{ Update: { ExpressionAttributeValues: { ':cents': 30 } } }])
+    expect(writes).toMatchObject(booked(-30, 30))
   })
 })
 
-it.each<[string, (user: Record<string, unknown>) => unknown]>([
-  ['removed', (user) => delete user['passwordHash']],
-  ['added', (user) => Object.assign(user, { token: 'SECRET' })],
-])('an attribute that is %s after `tx.put` is refused, and nothing is written', async (_, change) => {
-  const { outbox, writes } = recordOutbox()
-  const saving = outbox.transact((tx) => {
-    const Item = { ...keyOf('a'), passwordHash: 'SECRET' }
-    tx.put({ Item })
-    change(Item)
+type User = Record<string, unknown> & { roles: string[] }
+
+describe.each([
+  ['a new item', false],
+  ['an item that `tx.get` has read', true],
+])('%s is saved as it was at `tx.put`', (_, reads) => {
+  it.each<[string, (user: User) => unknown]>([
+    ['an attribute is removed', (user) => delete user['passwordHash']],
+    ['an attribute is added', (user) => Object.assign(user, { token: 'token' })],
+    ['a list is sorted', (user) => user.roles.sort()],
+    ['its key is changed', (user) => Object.assign(user, keyOf('b'))],
+  ])('if %s afterwards', async (_, change) => {
+    const Key = keyOf('a')
+    const newUser = () => ({ ...Key, passwordHash: 'hash', roles: ['writer', 'admin'] })
+    const { outbox, items, writes } = recordOutbox({ items: reads ? [Key] : [] })
+    await outbox.transact(async (tx) => {
+      if (reads) await tx.get({ Key })
+      const Item = newUser()
+      tx.put({ Item })
+      change(Item)
+    })
+    expect(items.get({ Key })).toEqual(newUser())
+    expect(writes).toHaveLength(1)
   })
-  await expect(saving).rejects.toMatchObject({
-    ...refused('actions[0].Item'),
-    message: expect.stringMatching(/^(?!.*SECRET).*`tx\.put`.*`structuredClone`/),
-  })
-  expect(writes).toEqual([])
 })
 
 it('a change after the callback has returned is not sent, even in a retry', async () => {
@@ -93,20 +98,13 @@ it('a change after the callback has returned is not sent, even in a retry', asyn
     })
     .resolves({})
   await outbox.transact((tx) => book(tx, 'payer', values))
-  expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toMatchObject({ ':cents': -30 })
+  expect(requests()[1]?.items[0]?.Update?.ExpressionAttributeValues).toEqual({
+    ':cents': -30,
+    ':obRevision': expect.any(String),
+  })
 })
 
 describe('a transaction commits if', () => {
-  it('an object is changed after its copy was added', async () => {
-    const { outbox, writes } = recordOutbox()
-    await outbox.transact((tx) => {
-      const user = { ...keyOf('a'), passwordHash: 'hash' }
-      tx.put({ Item: structuredClone(user) })
-      user.passwordHash = ''
-    })
-    expect(writes).toMatchObject([{ Put: { Item: { passwordHash: 'hash' } } }])
-  })
-
   it('an object is shared but not changed, or is changed between transactions', async () => {
     const { outbox, writes } = recordOutbox()
     const values = { ':cents': 0 }
@@ -116,9 +114,7 @@ describe('a transaction commits if', () => {
         for (const pk of ['a', 'b']) book(tx, pk, values)
       })
     }
-    expect(writes).toMatchObject(
-      [1, 1, 2, 2].map((cents) => ({ Update: { ExpressionAttributeValues: { ':cents': cents } } })),
-    )
+    expect(writes).toMatchObject(booked(1, 1, 2, 2))
   })
 
   it('the action object is reused with a new item', async () => {
@@ -200,13 +196,14 @@ describe('a class instance with private state', () => {
     expect(writes).toMatchObject([{ Put: { Item: { price: { cents: 500 }, count: 7 } } }])
   })
 
-  it('is refused if it is added twice with different values', async () => {
+  it('is saved with the values that it had at each call', async () => {
     const price = new Price()
-    const done = recorder().outbox.transact((tx) => {
+    const { outbox, writes } = recorder()
+    await outbox.transact((tx) => {
       tx.put({ Item: { ...keyOf('a'), price } })
       price.cents = 1
       tx.put({ Item: { ...keyOf('b'), price } })
     })
-    await expect(done).rejects.toMatchObject(refused('actions[0].Item'))
+    expect(writes).toMatchObject([500, 1].map((cents) => ({ Put: { Item: { price: { cents } } } })))
   })
 })
