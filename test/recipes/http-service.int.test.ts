@@ -59,6 +59,13 @@ async function metadataOf(id: string): Promise<unknown> {
   return JSON.parse(detailText).metadata
 }
 
+it('a client can quote its key, as the IETF draft for the header requires', async () => {
+  const key = `"${randomUUID()}"`
+  const first = await post(ACME, key, 'quoted')
+  expect(first.statusCode).toBe(201)
+  expect(await post(ACME, key, 'quoted')).toMatchObject({ id: first.id, replayed: 'true' })
+})
+
 it("a repeated request makes one ticket, whose event has the first request's tenant, ID and trace", async () => {
   const first = await post(ACME, 'k-1', 'printer')
   expect(await post(ACME, 'k-1', 'printer')).toMatchObject({
