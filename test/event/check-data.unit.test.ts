@@ -96,6 +96,13 @@ describe('a value that JSON cannot represent', () => {
       'data.n',
       'a whole number outside the 64-bit range; send it as a string',
     ],
+    [
+      'a raw JSON integer above 64 bits',
+      { n: JSON.rawJSON('9223372036854775808') },
+      'data.n',
+      'a whole number outside the 64-bit range; send it as a string',
+    ],
+    ['a raw JSON number that no consumer can read', { n: JSON.rawJSON('1e999') }, 'data.n', '`Infinity`'],
     // Its JSON text is rounded to -9223372036854776000, which is below the smallest 64-bit integer.
     [
       'the smallest 64-bit integer',
@@ -334,4 +341,8 @@ describe('a schema that validates asynchronously', () => {
       'Expected the schema of event `Placed` to validate synchronously, got a promise: Yup always returns one. Use a schema from zod, valibot or arktype',
     )
   })
+})
+
+it('a raw JSON integer of 64 bits keeps its digits', () => {
+  expect(create({ n: JSON.rawJSON('9223372036854775807') }).dataText).toBe('{"n":9223372036854775807}')
 })

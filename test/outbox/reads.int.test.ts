@@ -3,6 +3,7 @@ import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/cl
 import { DeleteCommand, NumberValue, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import type { Transaction } from '../../lib/index.js'
+import { recordOutbox } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { capturedOutput } from '../support/output.js'
 import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
@@ -388,4 +389,42 @@ describe('a handler that reads', () => {
       expect(await stored(other)).toEqual({ ...other, obRevision })
     },
   )
+})
+
+describe('after the error of a read with an invalid key was caught', () => {
+  const misread = (tx: Transaction) => tx.get({ Key: { id: 'a' } }).catch(() => undefined)
+  const reset = (tx: Transaction) => tx.put({ Item: { ...Key, n: 5 } })
+
+  it.each<[string, (tx: Transaction) => void]>([
+    ['a put', reset],
+    ['an update', (tx) => tx.update({ Key, UpdateExpression: 'REMOVE n' })],
+    ['a deletion', (tx) => tx.delete({ Key })],
+  ])('%s in that table throws the error again, in a writer, a handler and a recorder', async (_, write) => {
+    const { outbox, deliver, stored } = await setUp({ n: 900 })
+    const work = (tx: Transaction) => misread(tx).then(() => write(tx))
+    await expect(outbox.transact(work)).rejects.toMatchObject({ name: 'ValidationException' })
+    expect(await deliver((_, tx) => work(tx))).toMatchObject([{ name: 'ValidationException' }])
+    expect(await stored(Key)).toEqual({ ...Key, n: 900 })
+    await expect(recordOutbox().outbox.transact(work)).rejects.toThrow("the table's key is pk and sk")
+  })
+
+  it.each<[string, (tx: Transaction) => unknown, number]>([
+    ['writes nothing', () => undefined, 900],
+    ['reads the item by its right key', raise, 901],
+    [
+      'has a condition',
+      (tx) => tx.put({ Item: { ...Key, n: 5 }, ConditionExpression: 'attribute_exists(n)' }),
+      5,
+    ],
+  ])('a callback that %s commits', async (_, work, n) => {
+    const { outbox, stored } = await setUp({ n: 900 })
+    await outbox.transact((tx) => misread(tx).then(() => work(tx)))
+    expect(await stored(Key)).toMatchObject({ n })
+  })
+
+  it('a write to another table commits', async () => {
+    const { outbox, writes } = recordOutbox()
+    await outbox.transact((tx) => misread(tx).then(() => tx.put({ TableName: 'other', Item: Key })))
+    expect(writes).toHaveLength(1)
+  })
 })

@@ -196,3 +196,31 @@ describe('a result that is too large', () => {
     await expect(returning(['é'.repeat(1_000_000)])).rejects.toMatchObject({ details: { actual: 2_000_004 } })
   })
 })
+
+describe('a value from `JSON.rawJSON`', () => {
+  const id = JSON.rawJSON('9007199254740993')
+
+  it('is refused in a result, because it would come back as another value', async () => {
+    const { outbox, writes } = recordOutbox()
+    const saving = outbox.transact((tx) => {
+      tx.put({ Item: { pk: 'a', sk: '-' } })
+      return { id }
+    }, withInput(1))
+    await expect(saving).rejects.toMatchObject({
+      code: 'INVALID_RESULT',
+      message: expect.stringContaining('`JSON.rawJSON`'),
+      details: { path: 'result.id' },
+    })
+    expect(writes).toEqual([])
+  })
+
+  it('is not confused with an object that has a member of that name', async () => {
+    const result = { id: { rawJSON: '1' } }
+    expect(await recordOutbox().outbox.transact(() => result, withInput(1))).toEqual(result)
+  })
+
+  it('keeps the hash that it has had in an input', async () => {
+    expect(await storedHash({ id })).toBe(await storedHash({ id: { rawJSON: '9007199254740993' } }))
+    expect(await storedHash({ id })).not.toBe(await storedHash({ id: JSON.rawJSON('9007199254740992') }))
+  })
+})

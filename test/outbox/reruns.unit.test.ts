@@ -8,6 +8,7 @@ import { emittedWarnings } from '../support/output.js'
 const warnings = emittedWarnings()
 
 const Key = { pk: 'ORDER#secret', sk: 'ORDER' }
+const LOCK = { ...Key, sk: 'LOCK' }
 
 /** Saves the order, if it still has the version that was read. */
 function save(tx: Transaction, version: number): void {
@@ -20,7 +21,7 @@ function save(tx: Transaction, version: number): void {
 }
 
 /** Runs the work three times, because its first two commits meet a conflict. */
-async function warningsAfter(work: (tx: Transaction, run: number) => void): Promise<string[]> {
+async function warningsAfter(work: (tx: Transaction, run: number) => unknown): Promise<string[]> {
   const { outbox, failNext } = recordOutbox({ clock: new FakeClock() })
   for (const _ of [1, 2]) failNext(new OutboxError('CONFLICT', 'Someone was faster'))
   let runs = 0
@@ -46,6 +47,23 @@ describe('a later run that leaves out an event from before the call', () => {
       message: expect.stringMatching(/^(?!.*secret).*`pullEvents\(\)`/),
     })
     expect([runs, writes, events]).toEqual([2, [], []])
+  })
+
+  it.each<[string, (tx: Transaction) => void]>([
+    ['does nothing', () => {}],
+    ['only has a check', (tx) => tx.check({ Key: LOCK, ConditionExpression: 'attribute_exists(pk)' })],
+  ])('gets a conflict if it %s, and has read no reason for that', async (_, begin) => {
+    const pending = [payment('secret')]
+    const work = (tx: Transaction, run: number) => {
+      begin(tx)
+      if (pending.length === 0) return
+      save(tx, run)
+      tx.publish(...pending.splice(0))
+    }
+    await expect(warningsAfter(work)).rejects.toMatchObject({
+      code: 'CONFLICT',
+      message: expect.stringContaining('`pullEvents()`'),
+    })
   })
 })
 
@@ -90,10 +108,19 @@ describe('a later run gets no warning', () => {
     expect(await warningsAfter(work)).toEqual([])
   })
 
-  it('if it finds nothing left to write', async () => {
-    const event = payment('1')
+  it('if it writes nothing, and the earlier run has created its event itself', async () => {
     const work = (tx: Transaction, run: number) => {
-      tx.check({ Key: { ...Key, sk: 'LOCK' }, ConditionExpression: 'attribute_exists(pk)' })
+      if (run > 1) return
+      save(tx, run)
+      tx.publish(payment('1'))
+    }
+    expect(await warningsAfter(work)).toEqual([])
+  })
+
+  it('if it reads that nothing is left to write', async () => {
+    const event = payment('1')
+    const work = async (tx: Transaction, run: number) => {
+      await tx.get({ Key })
       if (run > 1) return
       save(tx, run)
       tx.publish(event)
