@@ -17,6 +17,13 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/outbox/reruns.int.test.ts',
   },
   {
+    without: 'refusing a rerun that decides by a changed item from a cache',
+    file: 'lib/outbox/reruns.ts',
+    text: 'ignoresChange(earlierReads, state)',
+    instead: 'false',
+    killedBy: 'test/outbox/reruns.int.test.ts',
+  },
+  {
     without: 'refusing a rerun that leaves out an event from before the call',
     file: 'lib/outbox/run-work.ts',
     text: 'assertNoLostEvent(earlierEvents, state, createdBefore)',

@@ -3,8 +3,8 @@
 import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import DataLoader from 'dataloader'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
-import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
+import { createConsumer, defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { anythingGoes } from '../support/events.js'
 import { capturedOutput, emittedWarnings } from '../support/output.js'
@@ -132,6 +132,138 @@ describe('a rerun that puts an item from a cache', () => {
   })
 })
 
+describe('a rerun that writes without reading the item whose change has failed the run before', () => {
+  const order = (shop: Shop) => shop.put('order', 1)
+
+  it.each<[string, (shop: Shop) => unknown]>([
+    ['puts another item', order],
+    ['only publishes an event', (shop) => shop.unit.current().publish(newEvent())],
+    ['updates that item', (shop) => shop.update('a', 'ADD n :v', -1)],
+    ['deletes that item', (shop) => shop.unit.current().delete({ Key: keyOf('a') })],
+    ['reads an unchanged item too', (shop) => shop.get('b').then(() => order(shop))],
+    ['reads a new item too', (shop) => shop.get(`new${shop.runs}`).then(() => order(shop))],
+  ])('gets a conflict and no further run, if it %s', async (_, write) => {
+    const shop = await setUp()
+    const ordering = shop.run(async () => {
+      const { n } = await shop.load('a')
+      await shop.race({ a: 0 })
+      if (n > 0) await write(shop)
+    })
+    await expect(ordering).rejects.toMatchObject(STALE_CACHE)
+    expect([shop.runs, await shop.n('a'), await shop.n('order')]).toEqual([2, 0, undefined])
+  })
+
+  it('gets a conflict if two cached items have changed', async () => {
+    const shop = await setUp()
+    const ordering = shop.run(async () => {
+      await Promise.all([shop.load('a'), shop.load('b')])
+      await shop.race({ a: 0, b: 0 })
+      order(shop)
+    })
+    await expect(ordering).rejects.toMatchObject(STALE_CACHE)
+  })
+
+  it('gets a conflict if the item was first cached in a rerun', async () => {
+    const shop = await setUp()
+    const ordering = shop.run(async () => {
+      if ((await shop.get('mode')).n) await shop.load('a')
+      await shop.set(shop.runs === 1 ? { mode: 1 } : { a: 0 })
+      order(shop)
+    })
+    await expect(ordering).rejects.toMatchObject(STALE_CACHE)
+    expect([shop.runs, await shop.n('order')]).toEqual([3, undefined])
+  })
+
+  it('gets a conflict if its own query no longer finds the item, because that looks like a cache', async () => {
+    const shop = await setUp()
+    const ordering = shop.run(async () => {
+      const coupon = (await shop.n('a')) && (await shop.get('a'))
+      await shop.race({ a: null })
+      shop.put('order', coupon ? 90 : 100)
+    })
+    await expect(ordering).rejects.toThrow('read the item in each run')
+  })
+
+  it('is not held against the runs after one that had a reason to leave the item out', async () => {
+    const shop = await setUp()
+    await shop.run(async () => {
+      if (!(await shop.get('mode')).n) await shop.get('a')
+      await shop.race({ mode: 1, a: 0 })
+      shop.put('order', 1, shop.runs === 2 ? { ConditionExpression: 'attribute_exists(pk)' } : {})
+    })
+    expect([shop.runs, await shop.n('order')]).toEqual([3, 1])
+  })
+
+  it.each([
+    ['its own transactions', false],
+    ['an outbox', true],
+  ])('fails the delivery in a consumer with %s', async (_, hasOutbox) => {
+    const { deliver, outbox, set, n } = await setUp()
+    let customer: Item | undefined
+    const errors = await deliver(
+      async (_, tx) => {
+        customer ??= await tx.get<Item>({ Key: keyOf('a') })
+        await set({ a: 0 })
+        if (customer?.n) tx.put({ Item: { ...keyOf('order'), n: 1 } })
+      },
+      [newEvent()],
+      hasOutbox ? { outbox } : {},
+    )
+    expect([errors, await n('order')]).toMatchObject([[STALE_CACHE], undefined])
+  })
+
+  it('fails the delivery if another event of the batch has changed the item', async () => {
+    const { deliver, sent, n } = await setUp()
+    const [hasRead, hasBlocked] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()]
+    let customer: Item | undefined
+    const errors = await deliver(
+      async ({ data }, tx) => {
+        if (data === 'block') {
+          await hasRead.promise
+          tx.put({ Item: { ...(await tx.get({ Key: keyOf('a') })), n: 0 } })
+          return hasBlocked.resolve()
+        }
+        customer ??= await tx.get<Item>({ Key: keyOf('a') })
+        hasRead.resolve()
+        await hasBlocked.promise
+        while ((await n('a')) !== 0);
+        if (customer?.n) tx.put({ Item: { ...keyOf('order'), n: 1 } })
+      },
+      [newEvent('order'), newEvent('block')],
+    )
+    expect([errors, await n('order')]).toMatchObject([[STALE_CACHE], undefined])
+    // The inbox knew of the change, and did not send the order's first run.
+    expect(sent.filter((name) => name === 'TransactWriteItems')).toHaveLength(1)
+  })
+})
+
+it('a batch runs again without the item of an event that another worker has handled', async () => {
+  const { client, set, n } = await setUp()
+  const orders = defineConsumer('Orders', {
+    events: [anythingGoes],
+    effects: 'transaction',
+    batch: { maxEvents: 2 },
+  })
+  const messages = [newEvent('a'), newEvent('b')].map((event) => eventBridgeEvent(event))
+  const runs: unknown[][] = []
+  const handler = createConsumer(
+    orders,
+    async (events, tx) => {
+      runs.push(events.map(({ data }) => data))
+      for (const { data } of events) {
+        await tx.get({ Key: keyOf(String(data)) })
+        tx.put({ Item: { ...keyOf(`order of ${data}`), n: 1 } })
+      }
+      if (runs.length > 1) return
+      await asAnotherRequest(() => handler(sqsEvent(messages.slice(0, 1))))
+      await set({ a: 0 })
+    },
+    { client },
+  )
+  expect(await handler(sqsEvent(messages))).toEqual({ batchItemFailures: [] })
+  expect([runs, await n('order of b')]).toEqual([[['a', 'b'], ['a'], ['b']], 1])
+})
+
 describe('a correct program still commits its rerun, without a warning', () => {
   const sellWith = (load: (shop: Shop) => Promise<Item>) => async (shop: Shop) => {
     const { n } = await load(shop)
@@ -141,8 +273,8 @@ describe('a correct program still commits its rerun, without a warning', () => {
   const updateWith =
     (expression: string, value: number, more = {}) =>
     async (shop: Shop) => {
-      await shop.load('a')
-      await shop.race({ a: 5 })
+      await Promise.all([shop.load('a'), shop.get('b')])
+      await shop.race({ a: 5, b: 5 })
       shop.update('a', expression, value, more)
     }
 
@@ -167,13 +299,42 @@ describe('a correct program still commits its rerun, without a warning', () => {
       { seat1: 1, seat2: 2 },
     ],
     [
-      'its own query no longer finds a coupon',
+      'it reads a coupon again that is gone now',
       async (shop) => {
-        const coupon = (await shop.n('a')) && (await shop.get('a'))
+        const coupon = await shop.get('a')
         await shop.race({ a: null })
         shop.put('order', coupon ? 90 : 100)
       },
       { order: 100 },
+    ],
+    [
+      'its own query finds that nothing is left to write',
+      async (shop) => {
+        if (!(await shop.n('a'))) return
+        await shop.get('a')
+        await shop.race({ a: null })
+        shop.put('order', 90)
+      },
+      { order: undefined },
+    ],
+    [
+      'an item that it reads first has changed since the failed commit, and makes the other one irrelevant',
+      async (shop) => {
+        if (shop.runs === 2) await shop.set({ mode: 1 })
+        const price = (await shop.get('mode')).n ? 0 : (await shop.get('a')).n
+        await shop.race({ a: 5 })
+        shop.put('order', price)
+      },
+      { order: 0 },
+    ],
+    [
+      'its cached item is unchanged, and only decides about another item',
+      async (shop) => {
+        const [price, { n }] = await Promise.all([shop.load('a'), shop.get('b')])
+        await shop.race({ b: 5 })
+        shop.put('b', n + price.n)
+      },
+      { b: 15 },
     ],
     [
       'its own query finds that the seat is taken now',
