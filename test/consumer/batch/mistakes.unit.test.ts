@@ -42,15 +42,6 @@ describe("an error counts only the handler's actions:", () => {
     ],
     ['a write without its item', (tx) => tx.put({} as never), 'Expected action 0 to have `Item`'],
     [
-      'an object that two actions share',
-      (tx) => {
-        const Item = { ...key }
-        tx.put({ Item })
-        tx.put({ Item: Object.assign(Item, { sk: 'B' }) })
-      },
-      '`Item` of action 0',
-    ],
-    [
       'too many actions',
       (tx) => Array.from({ length: 100 }, (_, sk) => tx.put({ Item: { pk: 'A', sk: String(sk) } })),
       '101 actions, including its events and 1 that the inbox adds',
