@@ -6,7 +6,7 @@ import { eventsOf } from '../../examples/recipes/stream-function/whole-item.js'
 afterEach(() => vi.unstubAllEnvs())
 
 it('the orders API answers a key that was built from a missing value with a 400', async () => {
-  const idempotency = { key: 'unsigned undefined', input: null }
+  const idempotency = { key: ['unsigned', 'undefined'], input: null }
 
   const response = await recordOutbox()
     .outbox.transact(() => undefined, { idempotency })

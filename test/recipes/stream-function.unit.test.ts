@@ -34,8 +34,9 @@ const CHANGES_OF_FULL_ORDER: DynamoDBRecord[] = ['placed', 'paid'].map((status, 
 /** An item's first transaction is the slowest, so a later one would overtake it. */
 function setUp(failing?: string) {
   const state = { running: 0, mostRunning: 0, committed: [] as string[] }
-  async function transact(_work: unknown, { idempotency }: { idempotency: { key: string } }) {
-    const id = idempotency.key.replace('orders:', '')
+  async function transact(_work: unknown, { idempotency }: { idempotency: { key: [string, string] } }) {
+    const [publisherId, id] = idempotency.key
+    expect(publisherId).toBe('orders')
     if (id === failing) throw new SyntaxError('"ada@example.com" is not valid JSON')
     state.mostRunning = Math.max(state.mostRunning, ++state.running)
     for (let turns = id.endsWith('/1') ? 5 : 1; turns > 0; turns--) await turn()
