@@ -10,7 +10,7 @@ type Event = { readonly eventId: string; readonly aggregateId: string }
 type Key = (event: Event) => Omit<Idempotency, 'input'>
 
 const KINDS = {
-  outside: { effects: 'outside' },
+  repeatable: { effects: 'repeatable' },
   transaction: { effects: 'transaction' },
   batch: { effects: 'transaction', batch: { maxEvents: 10 } },
 } as const
