@@ -11,8 +11,8 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'refusing a rerun that puts an item from a cache',
-    file: 'lib/outbox/commit.ts',
-    text: 'assertNoCachedRead(earlierReads, state)',
+    file: 'lib/outbox/reruns.ts',
+    text: 'assertNoCachedRead(this.#reads, run)',
     instead: '',
     killedBy: 'test/outbox/reruns.int.test.ts',
   },
@@ -25,8 +25,8 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   },
   {
     without: 'refusing a rerun that leaves out an event from before the call',
-    file: 'lib/outbox/run-work.ts',
-    text: 'assertNoLostEvent(earlierEvents, state, createdBefore)',
+    file: 'lib/outbox/reruns.ts',
+    text: 'assertNoLostEvent(this.#events, run, this.#createdBefore)',
     instead: '',
     killedBy: 'test/outbox/reruns.unit.test.ts',
   },

@@ -68,8 +68,8 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
     table,
     [drop, handled, position].map(({ Item = {} }) => Item),
   )
-  const deadlines = { expiryTimestamp: 4e9, inProgressExpiryTimestamp: 4e12 }
-  await new EffectRecords(client as never, 'mailer', inbox).begin(event.eventId, 'token', deadlines)
+  const lock = { eventId: event.eventId, token: 'token', claimedAt: 1, until: 4e12 }
+  await new EffectRecords(client as never, 'mailer', inbox, systemClock).claim(lock)
   const parts = { client, consumer: 'mailer', table: inbox, store, clock: systemClock, random: Math.random }
   await new RetryStateStore(parts).write(event.eventId, { lateTries: 1 })
   const copies = new HeldCopies(parts)

@@ -214,11 +214,14 @@ describe('a `run` in a handler', () => {
     expect(writes).toEqual([])
   })
 
-  it.each(['outside', 'repeatable'] as const)('with `%s` effects commits at each try', async (effects) => {
+  it('with `repeatable` effects commits at each try', async () => {
     const { save, writes } = setUp()
-    const { deliver } = recordConsumer(defineConsumer('Mail', { events: [orderPaid], effects }), {
-      OrderPaid: () => save().then(refuse),
-    })
+    const { deliver } = recordConsumer(
+      defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }),
+      {
+        OrderPaid: () => save().then(refuse),
+      },
+    )
     await expect(deliver(event)).rejects.toBe(REFUSAL)
     await expect(deliver(event)).rejects.toBe(REFUSAL)
     expect(writes).toHaveLength(2)
