@@ -10,6 +10,7 @@ const NULLABLE: ReadonlySet<string> = new Set([
   'rule',
   'backlogAlarmAfter',
   'encryptionKey',
+  'visibilityTimeout',
   'maxBatchingWindow',
   'maxConcurrency',
   'inbox.table',

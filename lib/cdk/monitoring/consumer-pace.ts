@@ -16,11 +16,15 @@ export interface ConsumerPace {
   readonly gapOverdueAfter?: Duration
 }
 
-interface PaceOptions {
+/** The waits that depend on the function's timeout. */
+export interface ConsumerWaits {
+  readonly visibilityTimeout: Duration
+  readonly hold?: { readonly retryAfter?: Duration }
+}
+
+interface PaceOptions extends Partial<ConsumerWaits> {
   readonly backlogAlarmAfter?: Duration
   readonly retention?: Duration
-  readonly visibilityTimeout?: Duration
-  readonly hold?: { readonly retryAfter?: Duration }
   readonly outbox?: { readonly rescueDelay?: Duration }
 }
 

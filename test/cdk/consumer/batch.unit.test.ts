@@ -73,7 +73,10 @@ it("leaves the user's own mapping as it is", () => {
 
 it('changes no right, and no resource but the mapping and the alarm that depends on its batch size', () => {
   const [single, batch] = [TRANSACTIONAL, BATCH].map(
-    (props) => setUpConsumerStack(props).template().toJSON()['Resources'],
+    (props) =>
+      setUpConsumerStack({ ...props, visibilityTimeout: Duration.minutes(5) })
+        .template()
+        .toJSON()['Resources'],
   )
   expect(Object.keys(batch)).toEqual(Object.keys(single))
   const changed = Object.keys(batch).filter((id) => JSON.stringify(batch[id]) !== JSON.stringify(single[id]))

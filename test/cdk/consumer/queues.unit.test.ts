@@ -47,7 +47,7 @@ const arnOf = (id: string) => ({ 'Fn::GetAtt': [expect.stringMatching(`^${id}`),
 describe('the queue', () => {
   it('moves a message to the dead-letter queue after `maxReceiveCount` tries', () => {
     expect(queue()).toMatchObject({
-      RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 1000 },
+      RedrivePolicy: { deadLetterTargetArn: arnOf('OutboxShippingDeadLetterQueue'), maxReceiveCount: 699 },
     })
   })
 

@@ -26,13 +26,13 @@ describe('a consumer', () => {
       OUTBOX_RETRY_BASE_SECONDS: '10',
       OUTBOX_RETRY_CAP_SECONDS: '900',
       OUTBOX_CONSUMER_RETENTION_SECONDS: String(14 * DAY),
-      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '1000',
+      OUTBOX_CONSUMER_MAX_RECEIVE_COUNT: '699',
       OUTBOX_CONSUMER_QUEUE_URL: expect.stringContaining('OutboxShippingQueue'),
       OUTBOX_CONSUMER_DEAD_LETTER_QUEUE_URL: expect.stringContaining('OutboxShippingDeadLetterQueue'),
       OUTBOX_CONSUMER_DEAD_LETTER_BUCKET: expect.stringContaining('OutboxShippingDeadLetterBucket'),
     })
     expect(resource(template, 'AWS::SQS::Queue', 'OutboxShippingQueue').Properties).toMatchObject({
-      RedrivePolicy: { maxReceiveCount: 1000 },
+      RedrivePolicy: { maxReceiveCount: 699 },
     })
   })
 
@@ -83,8 +83,9 @@ describe('a function that never runs', () => {
   }
 
   it.each<[string, ConsumerDefinition, UntypedProps, number[]]>([
-    ['the defaults', shipping, {}, [96, 1000]],
-    ['an order that waits', ledger, {}, [96, 1000]],
+    ['the defaults', shipping, {}, [180, 699]],
+    ['two days', shipping, { retry: { giveUpAfter: Duration.days(2) } }, [192, 1000]],
+    ['an order that waits', ledger, {}, [180, 1000]],
     ['six days', shipping, { retry: { giveUpAfter: Duration.days(6) } }, [576, 1000]],
     ['its own visibility timeout', shipping, { visibilityTimeout: Duration.seconds(20) }, [20, 1000]],
   ])('gets these seconds and receives from its queue, with %s', (_, definition, props, expected) => {
