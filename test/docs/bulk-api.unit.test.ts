@@ -11,12 +11,28 @@ import { sampleWith } from './stack-samples.js'
 capturedOutput()
 
 interface Entry {
-  readonly id: string
+  readonly _id: string
   readonly version?: number
+  readonly version_type?: string
   readonly document: object
 }
 
-type Fetch = (url: string, request: { body: string }) => Promise<Response>
+type Fetch = (url: string, request: { headers: Record<string, string>; body: string }) => Promise<Response>
+
+/** A `_bulk` endpoint. It takes a line with an action and a line with a document for each entry. */
+const bulkApi = (statusOf: (entry: Entry) => number) =>
+  vi.fn<Fetch>(async (_url, { headers, body }) => {
+    if (headers['content-type'] !== 'application/x-ndjson' || !body.endsWith('\n'))
+      return new Response(null, { status: 400 })
+    const lines = body
+      .trimEnd()
+      .split('\n')
+      .map((line) => JSON.parse(line))
+    const entries = lines.flatMap(({ index }, at) =>
+      at % 2 === 0 ? { ...index, document: lines[at + 1] } : [],
+    )
+    return Response.json({ items: entries.map((entry) => ({ index: { status: statusOf(entry) } })) })
+  })
 
 /** @param create takes the place of the page's `createConsumer` */
 function runPage(fetch: Fetch, create: unknown = createConsumer) {
@@ -27,15 +43,16 @@ function runPage(fetch: Fetch, create: unknown = createConsumer) {
   return new Function(...Object.keys(names), code)(...Object.values(names))
 }
 
-/** An index that replaces whole documents. It compares versions only if an entry has one. */
+/** An index that replaces whole documents. It compares versions only if an entry asks for that. */
 function createIndex() {
   const stored = new Map<string, Entry>()
-  function save(entry: Entry): { error?: string } {
-    if (Number(entry.version) <= Number(stored.get(entry.id)?.version)) return { error: 'version_conflict' }
-    stored.set(entry.id, entry)
-    return {}
+  function save(entry: Entry): number {
+    const earlier = stored.get(entry._id)
+    if (entry.version_type === 'external' && Number(entry.version) <= Number(earlier?.version)) return 409
+    stored.set(entry._id, entry)
+    return earlier === undefined ? 201 : 200
   }
-  return { stored, fetch: vi.fn<Fetch>(async (_url, { body }) => Response.json(JSON.parse(body).map(save))) }
+  return { stored, fetch: bulkApi(save) }
 }
 
 /** The order has an `id` and a `version` of its own, which must not replace the entry's. */
@@ -48,16 +65,14 @@ const hundredOrders = () =>
   eventBatch(...Array.from({ length: 100 }, (_, id) => changeOf(String(id), 1, 'paid')))
 
 it("the page's DataLoader makes one call for 100 events, and fails only those that the API has refused", async () => {
-  const fetch = vi.fn<Fetch>(async (_url, { body }) =>
-    Response.json(JSON.parse(body).map(({ id }: Entry) => (['7', '70'].includes(id) ? { error: 'no' } : {}))),
-  )
+  const fetch = bulkApi(({ _id }) => ({ 7: 400, 70: 429 })[_id] ?? 201)
   expect(await runPage(fetch)(hundredOrders())).toEqual(failures(7, 70))
   expect(fetch).toHaveBeenCalledOnce()
 })
 
 it.each([
   ['fails', () => new Response(null, { status: 503 })],
-  ['leaves out entries', () => Response.json([{}])],
+  ['leaves out entries', () => Response.json({ items: [{ index: { status: 201 } }] })],
 ])('every event comes again if the API %s', async (_, respond) => {
   expect((await runPage(async () => respond())(hundredOrders())).batchItemFailures).toHaveLength(100)
 })
@@ -72,7 +87,7 @@ it('a retried older event and a duplicate both succeed, and leave the newer docu
   expect(await handler(eventBatch(paid))).toEqual(failures(0))
   for (const event of [refunded, refunded, paid]) expect(await handler(eventBatch(event))).toEqual(failures())
   expect(fetch).toHaveBeenCalledTimes(4)
-  expect([...stored.values()]).toEqual([{ id: '1', version: 1, document: documentOf('refunded') }])
+  expect([...stored.values()]).toMatchObject([{ _id: '1', version: 1, document: documentOf('refunded') }])
 })
 
 it('an event without `aggregateVersion` becomes a dead letter at once, and is not sent', async () => {

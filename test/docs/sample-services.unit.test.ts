@@ -1,7 +1,6 @@
 import { recordOutbox } from 'serverless-outbox/testing'
 import { afterEach, expect, it, vi } from 'vitest'
 import { problem } from '../../examples/orders/http-error.js'
-import { eventsOf } from '../../examples/recipes/stream-function/whole-item.js'
 
 afterEach(() => vi.unstubAllEnvs())
 
@@ -36,10 +35,4 @@ it('the HTTP recipe answers a key that was built from a missing value with a 400
     statusCode: 400,
     body: expect.stringContaining('random'),
   })
-})
-
-it('the stream function that sends whole items leaves out obRevision', () => {
-  const [event] = eventsOf({ dynamodb: { NewImage: { orderId: { S: 'o-1' }, obRevision: { S: 'a1b2c3' } } } })
-
-  expect(event?.data).toEqual({ orderId: 'o-1' })
 })

@@ -6,7 +6,7 @@ import { recordOutbox } from 'serverless-outbox/testing'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
 import { eventsOf, orderChanged } from '../../examples/recipes/stream-function/events.js'
 import { publishRecords } from '../../examples/recipes/stream-function/publish-records.js'
-import * as wholeItem from '../../examples/recipes/stream-function/whole-item.js'
+import { readItem } from '../../examples/recipes/stream-function/read-item.js'
 
 beforeEach(() => void vi.stubEnv('PUBLISHER_ID', 'orders'))
 afterEach(() => void vi.unstubAllEnvs())
@@ -95,28 +95,47 @@ it("logs an item's keys in one field only, and none of its other attributes", as
   expect(failure).toEqual([new Error('The record a/1 has failed: SyntaxError')])
 })
 
-it('publishes only the named fields of an item that has a set', async () => {
+it('publishes each change of an item that has a set, with only the named fields', async () => {
   const { outbox, events } = recordOutbox()
   await publishRecords(CHANGES_OF_FULL_ORDER, { outbox, eventsOf })
   expect(events.map(({ data }) => data)).toEqual([
-    { orderId: 'a', status: 'placed' },
-    { orderId: 'a', status: 'paid' },
+    { orderId: 'a', status: 'placed', tags: ['gift'] },
+    { orderId: 'a', status: 'paid', tags: ['gift'] },
   ])
 })
 
-it('publishes a whole item as `JSON.stringify` wrote it, with `{}` for each set', async () => {
+it('publishes a whole item with every type of attribute, but without its obRevision', async () => {
+  const NewImage = {
+    obRevision: { S: 'a1b2c3' },
+    note: { S: '' },
+    cents: { N: '0' },
+    trackingId: { N: '12345678901234567890' },
+    isPaid: { BOOL: false },
+    coupon: { NULL: true },
+    photo: { B: 'AQI=' },
+    scans: { BS: ['AQI='] },
+    lines: { L: [{ M: { tags: { SS: ['gift'] }, sizes: { NS: ['2.5', '-9007199254740993'] } } }] },
+  }
+  const wholeItem = ({ dynamodb }: DynamoDBRecord) => [
+    orderChanged.create({ aggregateId: 'a', data: { orderId: 'a', ...readItem(dynamodb?.NewImage) } }),
+  ]
   const { outbox, events } = recordOutbox()
-  await publishRecords(CHANGES_OF_FULL_ORDER, { outbox, eventsOf: wholeItem.eventsOf })
-  const rest = { orderId: 'a', email: 'ada@example.com', tags: {}, box: { sizes: {} } }
-  expect(events.map(({ data }) => data)).toEqual([
-    { ...rest, status: 'placed' },
-    { ...rest, status: 'paid' },
-  ])
+  await publishRecords([{ eventID: 'a/1', dynamodb: { NewImage } }], { outbox, eventsOf: wholeItem })
+  expect(events[0]?.data).toEqual({
+    orderId: 'a',
+    note: '',
+    cents: 0,
+    trackingId: '12345678901234567890',
+    isPaid: false,
+    coupon: null,
+    photo: 'AQI=',
+    scans: ['AQI='],
+    lines: [{ tags: ['gift'], sizes: [2.5, '-9007199254740993'] }],
+  })
 })
 
-it('turns a set at any depth into an array with `convertSetToArray`', () => {
-  const detail = { tags: new Set(['gift']), box: { sizes: new Set([2]) } }
-  expect(JSON.stringify(detail, wholeItem.convertSetToArray)).toBe('{"tags":["gift"],"box":{"sizes":[2]}}')
+it('publishes nothing for a deletion, whose record has no new image', () => {
+  expect(eventsOf({ eventID: 'a/3', dynamodb: { Keys: { pk: { S: 'a' } } } })).toEqual([])
 })
 
 it("lets a test import the handler without the outbox's environment variables", async () => {

@@ -1,6 +1,7 @@
 import type { DynamoDBRecord } from 'aws-lambda'
 import { defineEvent, type OutboxEvent } from 'serverless-outbox'
 import * as z from 'zod'
+import { readItem } from './read-item.js'
 
 export const orderChanged = defineEvent('OrderChanged', {
   version: 1,
@@ -12,8 +13,7 @@ export const orderChanged = defineEvent('OrderChanged', {
 
 /** Stands for your old code, which decides what a change means. */
 export function eventsOf({ dynamodb }: DynamoDBRecord): OutboxEvent[] {
-  const orderId = dynamodb?.NewImage?.['orderId']?.S
-  if (orderId === undefined) return []
-  const status = dynamodb?.NewImage?.['status']?.S
-  return [orderChanged.create({ aggregateId: orderId, data: { orderId, status } })]
+  const { orderId, status, tags } = readItem(dynamodb?.NewImage)
+  if (typeof orderId !== 'string') return []
+  return [orderChanged.create({ aggregateId: orderId, data: { orderId, status, tags } })]
 }

@@ -22,5 +22,5 @@ export const reservations = defineConsumer('Reservations', {
 
 export const REVENUE = { pk: 'REVENUE', sk: 'REVENUE' }
 export const STOCK = { pk: 'STOCK', sk: 'STOCK' }
-export const BULK_URL = 'https://search.test/bulk'
+export const BULK_URL = 'https://search.test/orders/_bulk'
 export const TableName = process.env['TABLE_NAME']
