@@ -11,7 +11,9 @@ const inbox = { tableName: 'table', keys: { partitionKey: 'pk' }, ttlAttribute: 
 const ITEMS = [
   { pk: 'INBOX#Mail#e0', obHandledAt: 'noon' },
   { pk: 'INBOX#Mail#outside#e1', obInboxStatus: 'COMPLETED' },
-  { pk: 'INBOX#Mail#outside#failed', obInboxStatus: 'INPROGRESS', obInProgressUntil: 0 },
+  { pk: 'INBOX#Mail#outside#failed', obInboxStatus: 'INPROGRESS', obInProgressUntil: 0, obFirstTriedAt: 5 },
+  { pk: 'INBOX#Mail#outside#paused', obInboxStatus: 'INPROGRESS', obInProgressUntil: 0 },
+  { pk: 'INBOX#Mail#outside#crashed', obInboxStatus: 'INPROGRESS', obInProgressUntil: 7, obFirstTriedAt: 5 },
   { pk: 'INBOX#Mail#outside#late', obInboxStatus: 'COMPLETED', obInProgressUntil: 0 },
   { pk: 'INBOX#Mail#outside#e99', obInboxStatus: 'INPROGRESS', obInProgressUntil: 7 },
 ]
@@ -67,8 +69,16 @@ it("needs one call if today's kind of record is there, and marks one of the othe
   expect(await read(['e0'], 'outside')).toEqual([{ ...RECORDS[0], isOfFormerEffects: true }])
 })
 
-it("takes a failed try's record for none, unless a slower try has then completed it", async () => {
-  expect(await setUp().read(['failed', 'late'], 'outside')).toEqual([{ kind: 'absent' }, { kind: 'handled' }])
+it('takes an ended try for neither a claim nor a result, unless a slower try has then completed it', async () => {
+  expect(await setUp().read(['failed', 'paused', 'late'], 'outside')).toEqual([
+    { kind: 'absent', endedTries: { firstTriedAt: 5 } },
+    { kind: 'absent', endedTries: {} },
+    { kind: 'handled' },
+  ])
+})
+
+it("reads the time of a crashed event's first try", async () => {
+  expect(await setUp().read(['crashed'], 'outside')).toEqual([{ kind: 'started', until: 7, firstTriedAt: 5 }])
 })
 
 it('answers for an ID as often as it is given', async () => {

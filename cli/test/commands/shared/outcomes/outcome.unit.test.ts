@@ -220,3 +220,45 @@ it.each<[string, Given, string]>([
     expect(limited.state).toBe(state)
   },
 )
+
+const SINCE = 'The event has been tried since 1970-01-01T00:00:05.000Z.'
+const FAILED = `The handler has run without success, but the effect may have happened. ${SINCE}`
+const failing = { kind: 'absent', endedTries: { firstTriedAt: 5_000 } } as const
+
+it.each<[string, Given, string]>([
+  [
+    'keeps failing',
+    { queued: 1 },
+    `unknown: ${FAILED} The event may be waiting in the queue, which has 1 message.`,
+  ],
+  ['has failed, and whose event is lost', {}, `unknown: ${FAILED} Nothing is queued for Mail.`],
+  ['is a dead letter', { letters }, `dead: AddressRejected, after 3 attempts. ${FAILED}`],
+  ['was dropped', { drops: dropsOf('Mail') }, `unknown: at noon by ops. ${FAILED}`],
+  ['came by a replay', { patterns }, `unknown: The consumer's pattern does not match. ${FAILED}`],
+  [
+    'has only been asked to pause',
+    { record: { kind: 'absent', endedTries: {} } },
+    'unknown: The handler has run and asked for a pause, so the effect may have happened. Nothing is queued for Mail.',
+  ],
+  [
+    'has crashed',
+    { record: { kind: 'started', until: DAY, firstTriedAt: 5_000 } },
+    `unknown: The handler started and never finished, so the effect may have happened. ${SINCE}`,
+  ],
+  [
+    'has crashed until it was a dead letter',
+    { record: { kind: 'started', until: DAY, firstTriedAt: 5_000 }, letters },
+    `dead: AddressRejected, after 3 attempts. The handler started and never finished, so the effect may have happened. ${SINCE}`,
+  ],
+  [
+    'is running',
+    { record: { kind: 'started', until: DAY + 1, firstTriedAt: 5_000 } },
+    `waiting: The handler has started, and has not finished yet. ${SINCE}`,
+  ],
+])('tells of the earlier tries of a call that %s', (_, given, expected) => {
+  expect(outcome({ record: failing, ...given })).toBe(expected)
+})
+
+it('does not take a failed try for a sign of where the event is now', () => {
+  expect(classify({ record: failing }).kind).toBe('unrecorded')
+})
