@@ -19,7 +19,10 @@ it('history says since when a call has failed, and that does not stop the resend
   await publish(order('Placed', 'lost', 1, { losesAnswerUntil: start + 10 * 60_000 }))
   await cloud.clock.advance('5m')
   const failing = await readHistory('lost')
-  expect(failing).toMatchObject({ state: 'unknown', note: expect.stringMatching(/may have happened.*waiting/) })
+  expect(failing).toMatchObject({
+    state: 'unknown',
+    note: expect.stringMatching(/may have happened.*waiting/),
+  })
   expect(failing.since - start).toBeLessThan(10_000)
   const { length: calls } = await effects('Mail', 'lost')
   expect(calls).toBeGreaterThan(2)

@@ -22,7 +22,7 @@ const RECORDS = [
   { kind: 'handled', at: 'noon' },
   { kind: 'handled' },
   ...Array.from({ length: 97 }, () => ({ kind: 'absent' })),
-  { kind: 'started', until: 7 },
+  { kind: 'started', until: 7, firstTriedAt: 7 },
 ]
 
 function denial(action: string): Error {

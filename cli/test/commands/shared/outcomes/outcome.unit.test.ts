@@ -251,6 +251,11 @@ it.each<[string, Given, string]>([
     `dead: AddressRejected, after 3 attempts. The handler started and never finished, so the effect may have happened. ${SINCE}`,
   ],
   [
+    'is running for the first time in an earlier release',
+    { record: { kind: 'started', until: DAY + 1, firstTriedAt: DAY + 1 } },
+    'waiting: The handler has started, and has not finished yet.',
+  ],
+  [
     'is running',
     { record: { kind: 'started', until: DAY + 1, firstTriedAt: 5_000 } },
     `waiting: The handler has started, and has not finished yet. ${SINCE}`,
