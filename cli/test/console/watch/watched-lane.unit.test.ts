@@ -253,14 +253,20 @@ it('follows a function that has no queue', () => {
 describe('writes outside the transaction of the inbox', () => {
   const item = (id: string) => ({ TableName: 'table', Item: { id: { S: id } } })
   const key = (id: string) => ({ TableName: 'table', Key: { id: { S: id } } })
+  const record = (status: string) => ({
+    TableName: 'table',
+    Item: { id: { S: 'INBOX#Mail#outside#a' }, obInboxStatus: { S: status } },
+  })
 
   it("names each item of every try once, without the outbox's and the inbox's own", () => {
     const { begin, end, write, writes, states } = setUp()
     begin('a')
-    write('PutItem', item('INBOX#Mail#outside#a'))
+    write('UpdateItem', key('INBOX#Mail#outside#a'))
     write('PutItem', item('DRAFT'))
     write('UpdateItem', key('TRIES'))
+    write('PutItem', record('INPROGRESS'))
     end({ errorType: 'TypeError' })
+    expect(states()[0]).toBe('failing')
     begin('a')
     const TransactItems = [
       { Put: item('OUTBOX-REQUEST#1') },
@@ -270,8 +276,16 @@ describe('writes outside the transaction of the inbox', () => {
       { Put: item('OUTBOX#Order#1') },
     ]
     write('TransactWriteItems', { TransactItems })
-    write('UpdateItem', key('INBOX#Mail#outside#a'))
+    write('PutItem', record('COMPLETED'))
     expect([states()[0], writes('a')]).toEqual(['handled', ['-DRAFT', '+TRIES', '+PAYMENT']])
+  })
+
+  it('names them beside the items that `save` has committed', () => {
+    const { begin, write, writes, states } = setUp()
+    begin('a')
+    write('PutItem', item('DRAFT'))
+    write('TransactWriteItems', { TransactItems: [{ Put: item('PAYMENT') }, { Put: record('COMPLETED') }] })
+    expect([states()[0], writes('a')]).toEqual(['handled', ['+DRAFT', '+PAYMENT']])
   })
 
   it('ignores reads, failed writes, and the writes of another invocation', () => {
