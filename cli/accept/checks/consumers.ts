@@ -2,10 +2,20 @@ import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { newFence, shardKey, shardOf } from '../../../lib/store/row.js'
 import { CannotRun, type Check, type CheckContext } from '../check.js'
-import { itemKey, RECEIPT_ATTRIBUTE } from '../probe/protocol.js'
+import { CALLS_ID, type Effect, itemKey, PAID, RECEIPT_ATTRIBUTE } from '../probe/protocol.js'
 import { poll, shared } from './context.js'
 import { delivering, history } from './delivery.js'
-import { arrivalsOf, effectsOf, isAscending, LATER, positions, readItem, SOON } from './evidence.js'
+import {
+  arrivalsOf,
+  effectsOf,
+  isAscending,
+  keyOfEvent,
+  LATER,
+  positions,
+  readItem,
+  readPartition,
+  SOON,
+} from './evidence.js'
 import { commit } from './probe.js'
 
 /** Lets an event overtake the one before it by a minute, and says in which order they were handled. */
@@ -23,6 +33,20 @@ export const overtaking: (context: CheckContext) => Promise<string> = shared(asy
   const handled = positions(events, await effectsOf(context, events))
   return `versions handled: ${handled.map((position) => position + 1).join(', ') || 'none'}`
 })
+
+/** Puts a copy of an event into a consumer's queue. Returns whether the consumer has finished it. */
+async function deliverAgain(context: CheckContext, consumer: string, body: string): Promise<boolean> {
+  const { MessageId = '' } = await context.client(SQSClient).send(
+    new SendMessageCommand({
+      QueueUrl: context.output(`${consumer}Queue`),
+      MessageBody: body,
+      MessageAttributes: { [RECEIPT_ATTRIBUTE]: { DataType: 'String', StringValue: 'true' } },
+    }),
+  )
+  const readReceipt = (): Promise<unknown> =>
+    readItem(context, `${consumer}Inbox`, itemKey('RECEIPT', MessageId))
+  return (await poll(context, SOON, readReceipt, Boolean)) !== undefined
+}
 
 export const CONSUMER_CHECKS: readonly Check[] = [
   {
@@ -54,21 +78,35 @@ export const CONSUMER_CHECKS: readonly Check[] = [
       const [arrival] = await arrivalsOf(context, events)
       if (arrival === undefined || (await effectsOf(context, events)).length === 0)
         throw new CannotRun('The event was not delivered the first time.')
-      const { MessageId = '' } = await context.client(SQSClient).send(
-        new SendMessageCommand({
-          QueueUrl: context.output('StandardQueue'),
-          MessageBody: arrival.body,
-          MessageAttributes: { [RECEIPT_ATTRIBUTE]: { DataType: 'String', StringValue: 'true' } },
-        }),
-      )
-      const receipt = await poll(
-        context,
-        SOON,
-        () => readItem(context, 'StandardInbox', itemKey('RECEIPT', MessageId)),
-        Boolean,
-      )
-      if (receipt === undefined) return 'the second copy was never finished'
+      if (!(await deliverAgain(context, 'Standard', arrival.body)))
+        return 'the second copy was never finished'
       return `effects: ${(await effectsOf(context, events)).length}`
+    },
+  },
+  {
+    id: 'consumer-save',
+    kind: 'requirement',
+    assumption:
+      "What an outside handler passes to `save` commits once with the inbox's record, although its first try fails and its event comes twice.",
+    dependents: [
+      'lib/consumer/inbox/outside-effects.ts',
+      'lib/consumer/inbox/effect-records.ts',
+      'lib/cdk/consumer/inbox.ts',
+    ],
+    expected: 'wasTried: false, true; saved: 1; published: 1',
+    run: async (context) => {
+      await delivering(context)
+      const aggregateId = 'paying'
+      const events = await commit(context, 'Main', { aggregateType: 'Paying', aggregateId })
+      const [arrival] = await arrivalsOf(context, events)
+      if (arrival === undefined) throw new CannotRun('The event was not delivered the first time.')
+      if ((await effectsOf(context, events, LATER)).length === 0) return 'nothing was saved'
+      if (!(await deliverAgain(context, 'Paying', arrival.body))) return 'the second copy was never finished'
+      const calls = await readItem(context, 'PayingInbox', itemKey('EFFECTS', CALLS_ID))
+      const wasTried = ((calls?.['effects'] ?? []) as Effect[]).map((call) => call.wasTried)
+      const saved = await effectsOf(context, events)
+      const published = await readPartition(context, keyOfEvent({ ...events[0], aggregateType: PAID }).pk)
+      return `wasTried: ${wasTried.join(', ')}; saved: ${saved.length}; published: ${published.length}`
     },
   },
   {

@@ -2,8 +2,9 @@ import { documentClient } from '../../../lib/aws/clients.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import type { InvocationContext } from '../../../lib/util/clock.js'
 import { batchConsumer } from './batch-consumer.js'
+import { payingConsumer } from './paying-consumer.js'
 import type { ProbeApi } from './protocol.js'
-import { BATCHED, commit, type QueueBatch, type QueueHandler, recordingConsumer } from './service.js'
+import { BATCHED, commit, PAYING, type QueueBatch, type QueueHandler, recordingConsumer } from './service.js'
 
 // Only the acceptance stack deploys this function. protocol.ts explains it.
 const table = documentClient()
@@ -27,7 +28,11 @@ export async function handler(
   context: InvocationContext,
 ): Promise<unknown> {
   if ('action' in event) return api[event.action](event.request as never)
-  consume ??=
-    process.env[ENVIRONMENT.consumerName] === BATCHED.name ? batchConsumer(table) : recordingConsumer(table)
+  consume ??= chooseConsumer(process.env[ENVIRONMENT.consumerName])
   return consume(event, context)
+}
+
+function chooseConsumer(name: string | undefined): QueueHandler {
+  if (name === BATCHED.name) return batchConsumer(table)
+  return name === PAYING.name ? payingConsumer(table) : recordingConsumer(table)
 }

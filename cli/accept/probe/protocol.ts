@@ -17,7 +17,7 @@ export interface ProbeApi {
 export const SOURCE = 'acceptance'
 
 /** Each kind of aggregate has one event type of the same name, and its own consumers. */
-export type AggregateType = 'Standard' | 'Fifo' | 'Limited' | 'Batched'
+export type AggregateType = 'Standard' | 'Fifo' | 'Limited' | 'Batched' | 'Paying'
 
 /** The consumers of `Limited`, which share a rate limit of `STARTS_PER_SECOND`. */
 export const LIMITED_CONSUMERS: readonly string[] = ['Bulk', 'Urgent']
@@ -31,6 +31,11 @@ export const BATCH_EVENTS = 50
 export const TOTAL_ID = 'total'
 /** It keeps the `reports` of its invocations under this ID. */
 export const BATCHES_ID = 'batches'
+
+/** The consumer `Paying` records its calls under this ID. What it saves is under the aggregate's ID. */
+export const CALLS_ID = 'calls'
+/** The aggregate type of the event that it publishes, which has the ID of the aggregate that it has handled. */
+export const PAID = 'Paid'
 
 /** A consumer's handler fails for an event with this text, and asks to wait for `GIVE_UP_SECONDS`. */
 export const FAILING_TEXT = 'fail'
@@ -123,6 +128,8 @@ export interface Effect {
   readonly at: number
   /** The group of the event's message. Only a FIFO queue has groups. */
   readonly group?: string
+  /** Only for a call of the consumer `Paying`. */
+  readonly wasTried?: boolean
 }
 
 /** What the consumer `Batched` did in one invocation. */
