@@ -130,9 +130,11 @@ describe('a chaos run', () => {
       { out: (line) => out.push(line), error: (line) => errors.push(line) },
     )
     expect(errors.at(-1)).toMatch(/^The handlers' part took/)
-    const { committed, consumers }: HandlersReport['result'] = JSON.parse(out.join('')).handlers
+    const { committed, consumers, payments }: HandlersReport['result'] = JSON.parse(out.join('')).handlers
     const results = Object.values(consumers)
-    expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual([16, 16, 16, 16, 16])
+    expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual(Array(6).fill(16))
+    const { handled } = consumers.Payments
+    expect(payments).toEqual({ charges: 16, saved: handled, events: handled })
     for (const field of ['failed', 'hung', 'killed', 'moved', 'redriven'] as const)
       expect(Math.max(...results.map((result) => result[field])), field).toBeGreaterThan(0)
     expect(code).toBe(0)

@@ -1,9 +1,10 @@
-// The four consumers of a chaos run: how they are deployed, how the run steers their handler, and where their effects are.
+// The consumers of a chaos run: how they are deployed, how the run steers their handler, and where their effects are.
 
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, GetCommand, paginateScan } from '@aws-sdk/lib-dynamodb'
 import { type Duration, Stack } from 'aws-cdk-lib'
 import { AttributeType, BillingMode, Table } from 'aws-cdk-lib/aws-dynamodb'
+import type { Function as LambdaFunction } from 'aws-cdk-lib/aws-lambda'
 import type { ConsumerRetryProps, HoldProps, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { type Interceptor, jsonResponse, type LocalCloud } from 'serverless-outbox/local'
 import {
@@ -17,6 +18,7 @@ import {
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
   type Effect,
+  type HandlerName,
   REMINDERS_VARIABLE,
   TOTAL_KEY,
   TOTAL_VARIABLE,
@@ -72,6 +74,25 @@ function beginsCompact(name: ConsumerName, seed = 0): boolean {
   return name !== CONSUMERS.at(-Math.floor(seed / 2) % CONSUMERS.length)
 }
 
+/** Adds a consumer's function, and the table for its inbox and its effects. */
+export async function addHandler(
+  stack: Stack,
+  bundle: Bundle,
+  name: HandlerName,
+  { prefix = name, timeout }: Pick<Shape, 'prefix' | 'timeout'> = {},
+): Promise<{ handler: LambdaFunction; table: Table }> {
+  const table = new Table(stack, `${prefix}Table`, {
+    partitionKey: { name: 'pk', type: AttributeType.STRING },
+    billingMode: BillingMode.PAY_PER_REQUEST,
+    timeToLiveAttribute: 'expiresAt',
+  })
+  const code = await bundle('test/chaos/handlers/handler.ts')
+  const handler = chaosFunction(stack, `${prefix}Handler`, code, timeout)
+  handler.addEnvironment(CONSUMER_VARIABLE, name)
+  table.grant(handler, 'dynamodb:UpdateItem')
+  return { handler, table }
+}
+
 /**
  * Adds a consumer, its function, and a table for its inbox and its effects. Two of the four consumers subscribe by
  * event type and two with `allEventsOf`, and the next seed swaps them. Without a seed, all subscribe by event type.
@@ -84,15 +105,7 @@ export async function addChaosConsumer(
 ): Promise<void> {
   const { id = name, consumerName = name, fifo = name === 'Fifo', retry = {}, hold = {}, timeout } = shape
   const stack = scope ?? Stack.of(outbox)
-  const table = new Table(stack, `${prefix}Table`, {
-    partitionKey: { name: 'pk', type: AttributeType.STRING },
-    billingMode: BillingMode.PAY_PER_REQUEST,
-    timeToLiveAttribute: 'expiresAt',
-  })
-  const code = await bundle('test/chaos/handlers/handler.ts')
-  const handler = chaosFunction(stack, `${prefix}Handler`, code, timeout)
-  handler.addEnvironment(CONSUMER_VARIABLE, name)
-  table.grant(handler, 'dynamodb:UpdateItem')
+  const { handler, table } = await addHandler(stack, bundle, name, { prefix, timeout })
   if (shape.takesReminders) handler.addEnvironment(REMINDERS_VARIABLE, 'true')
   if (shape.keepsTotal) {
     handler.addEnvironment(TOTAL_VARIABLE, 'true')
@@ -126,7 +139,7 @@ export function answerHandler(caller: string, answer: (eventId: string) => Answe
 /** For each aggregate, its effects in order. */
 export async function effectsOf(
   cloud: LocalCloud,
-  name: ConsumerName,
+  name: HandlerName,
   paths: ConsumerPaths = pathsOf(name),
 ): Promise<Effect[][]> {
   const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))

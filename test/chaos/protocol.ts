@@ -7,6 +7,12 @@ const schema = z.strictObject({ role: z.string(), entry: z.int() })
 
 export const booked = defineEvent('Booked', { version: 1, aggregateType: 'Account', schema })
 export const reminder = defineEvent('Reminder', { version: 1, aggregateType: 'Reminder', schema })
+/** Its aggregate's ID is the ID of the event that was paid for. */
+export const paid = defineEvent('Paid', {
+  version: 1,
+  aggregateType: 'Payment',
+  schema: z.strictObject({ chargeId: z.string() }),
+})
 
 /**
  * What happens to an event. Each event carries its role in its data.
@@ -47,6 +53,13 @@ export interface BrokenRow {
 export const CONSUMERS = ['Standard', 'Fifo', 'Hold', 'Outside'] as const
 export type ConsumerName = (typeof CONSUMERS)[number]
 
+/** Takes each event for an order. It charges for that, and saves the payment and publishes `paid` with `save`. */
+export const PAYMENTS = defineConsumer('Payments', { events: [booked], effects: 'outside' })
+
+/** The consumers in the part of a run that breaks handlers. */
+export const HANDLERS = [...CONSUMERS, 'Payments'] as const
+export type HandlerName = (typeof HANDLERS)[number]
+
 /** These subscribe by event type. */
 export const DEFINITIONS = {
   Standard: defineConsumer('Standard', { events: [booked], effects: 'transaction' }),
@@ -79,7 +92,7 @@ export const REMINDERS_VARIABLE = 'CHAOS_REMINDERS'
 export const TOTAL_VARIABLE = 'CHAOS_TOTAL'
 export const TOTAL_KEY = { pk: 'TOTAL' } as const
 
-/** Tells a function which of `CONSUMERS` it is, because a deployment can rename the consumer. */
+/** Tells a function which of `HANDLERS` it is, because a deployment can rename the consumer. */
 export const CONSUMER_VARIABLE = 'CHAOS_CONSUMER'
 
 /** Set on a function whose definition is in `BY_AGGREGATE`. */
@@ -102,4 +115,8 @@ export interface Effect {
 
 export function byConsumer<Value>(make: (name: ConsumerName) => Value): Record<ConsumerName, Value> {
   return Object.fromEntries(CONSUMERS.map((name) => [name, make(name)])) as Record<ConsumerName, Value>
+}
+
+export function byHandler<Value>(make: (name: HandlerName) => Value): Record<HandlerName, Value> {
+  return Object.fromEntries(HANDLERS.map((name) => [name, make(name)])) as Record<HandlerName, Value>
 }

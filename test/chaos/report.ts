@@ -1,8 +1,9 @@
 import type { ChangesReport, ChangesResult } from './changes/checks.js'
 import type { ConsumerResult, HandlersReport } from './handlers/checks.js'
+import type { PaymentObservations } from './handlers/payments.js'
 import type { LossesReport, LossesResult } from './losses/checks.js'
 import type { OutboxReport, OutboxResult } from './outbox/checks.js'
-import { CONSUMERS } from './protocol.js'
+import { HANDLERS } from './protocol.js'
 
 /** A part that did not run has no report. */
 export interface Reports {
@@ -39,6 +40,12 @@ const CONSUMER_FIELDS: readonly (readonly [keyof ConsumerResult, string])[] = [
   ['repeats', 'extra effects, which only Outside may have'],
   ['reordered', 'effects out of order, checked for Fifo and Hold'],
   ['lost', 'committed events with neither an effect nor a dead letter'],
+]
+
+const PAYMENT_FIELDS: readonly (readonly [keyof PaymentObservations, string])[] = [
+  ['charges', 'charges that Payments made, at most one for each order'],
+  ['saved', 'payments that it saved, one for each order that is no dead letter'],
+  ['events', 'events that it published, one for each payment'],
 ]
 
 const CHANGES_FIELDS: readonly (readonly [keyof ChangesResult, string])[] = [
@@ -98,15 +105,16 @@ function fieldLines<Name extends string>(
   ]
 }
 
-function handlerLines({ consumers }: HandlersReport['result']): string[] {
+function handlerLines({ consumers, payments }: HandlersReport['result']): string[] {
   const row = (name: string, cells: readonly (string | number)[]): string =>
     `  ${name.padEnd(11)}${cells.map((cell) => String(cell).padStart(10)).join('')}`
   return [
     '',
-    row('', CONSUMERS),
+    row('', HANDLERS),
     ...CONSUMER_FIELDS.map(([name, meaning]) => {
-      const cells = CONSUMERS.map((consumer) => consumers[consumer][name])
+      const cells = HANDLERS.map((consumer) => consumers[consumer][name])
       return `${row(name, cells)}   ${meaning}`
     }),
+    ...fieldLines(PAYMENT_FIELDS, payments),
   ]
 }

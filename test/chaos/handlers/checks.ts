@@ -1,6 +1,7 @@
 import type { CommittedEvent } from '../outbox/checks.js'
 import { countMismatch, describeProblem } from '../outbox/checks.js'
-import { byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
+import { byHandler, HANDLERS, type HandlerName } from '../protocol.js'
+import { checkPayments, type PaymentObservations, type PaymentsReport } from './payments.js'
 
 /** A message that is in a consumer's dead-letter queue or bucket at the end. */
 export interface ObservedDeadLetter {
@@ -39,7 +40,11 @@ export interface ConsumerResult
 }
 
 export interface HandlersReport {
-  readonly result: { readonly committed: number; readonly consumers: Record<ConsumerName, ConsumerResult> }
+  readonly result: {
+    readonly committed: number
+    readonly consumers: Record<HandlerName, ConsumerResult>
+    readonly payments: PaymentsReport['result']
+  }
   /** One line for each problem. Empty if all guarantees held. */
   readonly problems: readonly string[]
 }
@@ -52,7 +57,7 @@ const STEP_MINUTES = 2
 
 interface Queues {
   readonly advance: (minutes: number) => Promise<void>
-  readonly depth: (name: ConsumerName) => Promise<number>
+  readonly depth: (name: HandlerName) => Promise<number>
   readonly hasPendingRow: () => Promise<boolean>
 }
 
@@ -61,10 +66,10 @@ export async function waitForEmptyQueues({ advance, depth, hasPendingRow }: Queu
   let depths: readonly number[] = []
   for (let minutes = 0; minutes < MAX_WAIT_MINUTES; minutes += STEP_MINUTES) {
     await advance(STEP_MINUTES)
-    depths = await Promise.all(CONSUMERS.map(depth))
+    depths = await Promise.all(HANDLERS.map(depth))
     if (depths.every((messages) => messages === 0) && !(await hasPendingRow())) return []
   }
-  const left = CONSUMERS.map((name, place) => `${name} ${depths[place]}`).join(', ')
+  const left = HANDLERS.map((name, place) => `${name} ${depths[place]}`).join(', ')
   return [`Work was left after ${MAX_WAIT_MINUTES} min of the cloud's time. Messages: ${left}`]
 }
 
@@ -75,15 +80,22 @@ export async function waitForEmptyQueues({ advance, depth, hasPendingRow }: Queu
  */
 export function checkHandlers(
   committed: Committed,
-  observations: Readonly<Record<ConsumerName, ConsumerObservations>>,
+  observations: Readonly<Record<HandlerName, ConsumerObservations>>,
+  charged: Omit<PaymentObservations, 'saved'>,
   expectedEvents: number,
   stuck: readonly string[],
 ): HandlersReport {
-  const reports = byConsumer((name) => checkConsumer(name, committed, observations[name]))
+  const reports = byHandler((name) => checkConsumer(name, committed, observations[name]))
+  const payments = checkPayments({ ...charged, saved: observations.Payments.effects.flat() })
   return {
-    result: { committed: committed.size, consumers: byConsumer((name) => reports[name].result) },
+    result: {
+      committed: committed.size,
+      consumers: byHandler((name) => reports[name].result),
+      payments: payments.result,
+    },
     problems: [
-      ...CONSUMERS.flatMap((name) => reports[name].problems.map((line) => `${name}: ${line}`)),
+      ...HANDLERS.flatMap((name) => reports[name].problems.map((line) => `${name}: ${line}`)),
+      ...payments.problems.map((line) => `Payments: ${line}`),
       ...countMismatch('events committed for the handlers', committed.size, expectedEvents),
       ...stuck,
     ],
@@ -91,7 +103,7 @@ export function checkHandlers(
 }
 
 function checkConsumer(
-  name: ConsumerName,
+  name: HandlerName,
   committed: Committed,
   observed: ConsumerObservations,
 ): { result: ConsumerResult; problems: string[] } {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { byConsumer, type ConsumerName } from '../protocol.js'
+import { byHandler, type HandlerName } from '../protocol.js'
 import { type ConsumerObservations, checkHandlers, waitForEmptyQueues } from './checks.js'
 
 const detail = (eventId: string) => `{"id":"${eventId}"}`
@@ -23,20 +23,27 @@ const HEALTHY_CONSUMER: ConsumerObservations = {
 }
 
 function check(
-  consumer: ConsumerName,
+  consumer: HandlerName,
   observed: Partial<ConsumerObservations>,
   events = 4,
   stuck: string[] = [],
 ) {
-  const observations = byConsumer((name) =>
+  const observations = byHandler((name) =>
     name === consumer ? { ...HEALTHY_CONSUMER, ...observed } : HEALTHY_CONSUMER,
   )
-  const { result, problems } = checkHandlers(committed, observations, events, stuck)
+  const charges = [...committed.keys()].map((order) => ({ order, chargeId: `charge-${order}` }))
+  const { result, problems } = checkHandlers(
+    committed,
+    observations,
+    { charges, events: charges },
+    events,
+    stuck,
+  )
   return { ...result.consumers[consumer], problems }
 }
 
 const alwaysFailing = new Set(['a2'])
-type Case = [string, ConsumerName, Partial<ConsumerObservations>]
+type Case = [string, HandlerName, Partial<ConsumerObservations>]
 
 describe('checkHandlers', () => {
   it.each<[...Case, object]>([
@@ -113,8 +120,8 @@ describe('checkHandlers', () => {
   const LEFT = "Work was left after 900 min of the cloud's time. Messages: Standard 0, Fifo 0, Hold"
   it.each([
     ['accepts a queue that empties late', 890, 0, []],
-    ['reports a queue that does not empty', 901, 0, [`${LEFT} 3, Outside 0`]],
-    ['reports a row that stays pending', 0, 901, [`${LEFT} 0, Outside 0`]],
+    ['reports a queue that does not empty', 901, 0, [`${LEFT} 3, Outside 0, Payments 0`]],
+    ['reports a row that stays pending', 0, 901, [`${LEFT} 0, Outside 0, Payments 0`]],
   ])('%s', async (_, queuedUntil, pendingUntil, problems) => {
     let now = 0
     const stuck = await waitForEmptyQueues({

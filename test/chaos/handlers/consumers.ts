@@ -1,7 +1,7 @@
 import { CfnResource, Duration, Stack } from 'aws-cdk-lib'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
-import { addChaosConsumer } from '../consumers.js'
-import { CONSUMERS } from '../protocol.js'
+import { addChaosConsumer, addHandler } from '../consumers.js'
+import { CONSUMERS, PAYMENTS } from '../protocol.js'
 import type { Bundle } from '../stack.js'
 
 /** Minutes instead of a day, so that events die during a run. */
@@ -16,6 +16,9 @@ const hold = { deadline: Duration.minutes(15), retryAfter: Duration.minutes(1) }
 export async function addConsumers(outbox: TransactionalOutbox, bundle: Bundle, seed: number): Promise<void> {
   const stack = Stack.of(outbox)
   for (const name of CONSUMERS) await addChaosConsumer(outbox, bundle, name, { seed, retry, hold })
+  const { handler, table } = await addHandler(stack, bundle, 'Payments')
+  outbox.grantWrite(handler)
+  outbox.addConsumer(PAYMENTS, { handler, inbox: { table, keys: { partitionKey: 'pk' } }, retry })
   // The run invokes the sweeper and the keepers itself. On their schedules, a week would take 10,000 invocations.
   for (const resource of stack.node.findAll().filter(CfnResource.isCfnResource))
     if (resource.cfnResourceType === 'AWS::Scheduler::Schedule')

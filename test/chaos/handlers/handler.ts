@@ -5,26 +5,32 @@ import {
   type ConsumedEvent,
   type ConsumerHandler,
   createConsumer,
+  deliveryOf,
+  Outbox,
   PermanentError,
   RetryLaterError,
+  type Save,
   type Transaction,
 } from 'serverless-outbox'
+import { PROVIDER_URL } from '../../patterns/fake-provider.js'
 import {
   type Answer,
   BY_AGGREGATE,
   BY_AGGREGATE_VARIABLE,
   CONSUMER_VARIABLE,
-  type ConsumerName,
   DEFINITIONS,
   DEPENDENCY_PREFIX,
   EFFECTS_PREFIX,
+  type HandlerName,
+  PAYMENTS,
+  paid,
   REMINDERS_VARIABLE,
   TOTAL_KEY,
   TOTAL_VARIABLE,
   WITH_REMINDERS,
 } from '../protocol.js'
 
-// The function of all four consumers. Its effect is not idempotent, so an event that takes effect twice is listed twice.
+// The function of all consumers. Its effect is not idempotent, so an event that takes effect twice is listed twice.
 
 /** Longer than the function's timeout. The handler ignores its signal, and continues during a later invocation. */
 const HANG_MILLISECONDS = 20_000
@@ -59,6 +65,32 @@ async function outside(event: ConsumedEvent): Promise<void> {
   await client.send(new UpdateCommand({ TableName, ...effect(event) }))
 }
 
+/** A try fails, hangs or crashes after its charge. A redrive can come days later, when the provider has forgotten the key. */
+async function pay(event: ConsumedEvent, save: Save): Promise<void> {
+  const { eventId } = event
+  const [earlier] = deliveryOf(event).wasTried ? await callProvider<Charge[]>(`?reference=${eventId}`) : []
+  const { id: chargeId } =
+    earlier ??
+    (await callProvider<Charge>('', {
+      method: 'POST',
+      headers: { 'Idempotency-Key': eventId },
+      body: JSON.stringify({ reference: eventId }),
+    }))
+  await callDependency(event)
+  save((tx) => {
+    tx.update({ TableName, ...effect(event) })
+    tx.publish(paid.create({ aggregateId: eventId, data: { chargeId } }))
+  })
+}
+
+type Charge = { readonly id: string }
+
+async function callProvider<Result>(query: string, request?: RequestInit): Promise<Result> {
+  const response = await fetch(`${PROVIDER_URL}/charges${query}`, request)
+  if (!response.ok) throw new Error(`The provider answered ${response.status}`)
+  return (await response.json()) as Result
+}
+
 async function inTransaction(event: ConsumedEvent, tx: Transaction): Promise<void> {
   await callDependency(event)
   tx.update(effect(event))
@@ -70,7 +102,9 @@ async function addToTotal(tx: Transaction): Promise<void> {
   tx.put({ Item: { ...TOTAL_KEY, n: (total?.n ?? 0) + 1 } })
 }
 
-function createHandler(name: ConsumerName): ConsumerHandler {
+function createHandler(name: HandlerName): ConsumerHandler {
+  if (name === 'Payments')
+    return createConsumer(PAYMENTS, { Booked: pay }, { outbox: Outbox.fromEnvironment() })
   const options = { client }
   if (process.env[BY_AGGREGATE_VARIABLE] !== undefined)
     return name === 'Outside'
@@ -85,4 +119,4 @@ function createHandler(name: ConsumerName): ConsumerHandler {
     : createConsumer(DEFINITIONS[name], { Booked: inTransaction }, options)
 }
 
-export const handler: ConsumerHandler = createHandler(process.env[CONSUMER_VARIABLE] as ConsumerName)
+export const handler: ConsumerHandler = createHandler(process.env[CONSUMER_VARIABLE] as HandlerName)

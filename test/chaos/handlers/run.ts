@@ -2,6 +2,7 @@ import type { LocalCloud } from 'serverless-outbox/local'
 import { KEEPER_INTERVAL } from '../../../lib/cdk/schedule.js'
 import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
 import { Operator, runCommand } from '../../../scripts/demo/operator.js'
+import type { FakeProvider } from '../../patterns/fake-provider.js'
 import { WriterClients } from '../clients.js'
 import { pathsOf } from '../consumers.js'
 import { FailingEntries } from '../faults.js'
@@ -10,7 +11,7 @@ import { Load } from '../load.js'
 import type { ChaosOptions } from '../options.js'
 import type { CommittedEvent } from '../outbox/checks.js'
 import { committedEvents } from '../parse-calls.js'
-import { byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
+import { byHandler, HANDLERS, type HandlerName, paid } from '../protocol.js'
 import type { ChaosCloud } from '../stack.js'
 import { FUNCTIONS } from '../stack.js'
 import {
@@ -43,7 +44,7 @@ const MIN_EVENTS_FOR_A_CRASH_LOOP = 40
 type Log = (line: string) => void
 
 /**
- * The second part of a chaos run. It sends events to four consumers whose handlers fail, hang and are killed, while
+ * The second part of a chaos run. It sends events to five consumers whose handlers fail, hang and are killed, while
  * dead letters are moved and redriven.
  */
 export class HandlerRun {
@@ -52,35 +53,45 @@ export class HandlerRun {
   readonly #log: Log
   readonly #random: () => number
   readonly #committed = new Map<string, CommittedEvent>()
-  readonly #dependencies: Record<ConsumerName, Dependency>
-  readonly #recorders: Record<ConsumerName, ConsumerRecorder>
+  readonly #provider: FakeProvider
+  /** The events of `Payments` that have reached the bus, by their IDs. */
+  readonly #paid = new Map<string, { order: string; chargeId: string }>()
+  readonly #dependencies: Record<HandlerName, Dependency>
+  readonly #recorders: Record<HandlerName, ConsumerRecorder>
   readonly #clients: WriterClients
   readonly #operator: Operator
   readonly #load: Load
   /** One line for each time that the queues did not empty. */
   readonly #stuck: string[] = []
 
-  constructor({ cloud, outputs }: ChaosCloud, options: ChaosOptions, log: Log) {
+  constructor({ cloud, outputs, provider }: ChaosCloud, options: ChaosOptions, log: Log) {
     this.#cloud = cloud
+    this.#provider = provider
     this.#options = options
     this.#log = log
     this.#random = seededRandom(options.seed ^ SEED_SALT)
-    const picked = this.#pick(CONSUMERS)
+    const picked = this.#pick(HANDLERS)
     const looping = options.events < MIN_EVENTS_FOR_A_CRASH_LOOP ? undefined : picked
-    this.#dependencies = byConsumer((name) => {
+    this.#dependencies = byHandler((name) => {
       const random = seededRandom(this.#randomBelow(2 ** 32))
       return new Dependency(cloud.logicalId(pathsOf(name).handler), random, name === looping)
     })
-    for (const name of CONSUMERS) cloud.intercept(this.#dependencies[name].interceptor)
+    for (const name of HANDLERS) cloud.intercept(this.#dependencies[name].interceptor)
     // Stubborn events arrive minutes after the later events of their aggregate.
     cloud.intercept(new FailingEntries(cloud.clock.now).interceptor)
+    const writer = cloud.logicalId(FUNCTIONS.writer)
     cloud.listen({
-      onCall: ({ operation, input, errorCode }) => {
-        if (operation === 'TransactWriteItems' && errorCode === undefined)
+      onEvent: ({ envelope, detailText }) => {
+        if (envelope['detail-type'] !== paid.type) return
+        const { metadata, data } = JSON.parse(detailText)
+        this.#paid.set(metadata.eventId, { order: metadata.aggregateId, chargeId: data.chargeId })
+      },
+      onCall: ({ operation, input, caller, errorCode }) => {
+        if (operation === 'TransactWriteItems' && caller.name === writer && errorCode === undefined)
           for (const [eventId, event] of committedEvents(input)) this.#committed.set(eventId, event)
       },
     })
-    this.#recorders = byConsumer((name) => new ConsumerRecorder(cloud, name))
+    this.#recorders = byHandler((name) => new ConsumerRecorder(cloud, name))
     this.#clients = new WriterClients(cloud)
     this.#operator = new Operator(cloud, outputs)
     this.#load = new Load(options.seed, options.events)
@@ -99,16 +110,20 @@ export class HandlerRun {
         if ((wave + 1) % perPeriod === 0) await this.#endPeriod()
       }
       await this.#cleanUp()
-      const observations: Partial<Record<ConsumerName, ConsumerObservations>> = {}
-      for (const name of CONSUMERS)
+      const observations: Partial<Record<HandlerName, ConsumerObservations>> = {}
+      for (const name of HANDLERS)
         observations[name] = await this.#recorders[name].observations(
           this.#operator,
           this.#dependencies[name],
         )
       this.#log(`The handlers' part took ${Math.round((Date.now() - began) / 1_000)} s`)
+      const charges = this.#provider
+        .effects('charges')
+        .map(({ reference, id }) => ({ order: String(reference), chargeId: String(id) }))
       return checkHandlers(
         this.#committed,
-        observations as Record<ConsumerName, ConsumerObservations>,
+        observations as Record<HandlerName, ConsumerObservations>,
+        { charges, events: [...this.#paid.values()] },
         this.#options.events,
         this.#stuck,
       )
@@ -121,7 +136,7 @@ export class HandlerRun {
     const { faults } = this.#cloud
     const share = FAULT_SHARE
     faults.inject({ service: 'events', operation: 'PutEvents', kind: 'lost-answer', share })
-    for (const name of CONSUMERS) {
+    for (const name of HANDLERS) {
       const { handler: caller, queue: resource } = pathsOf(name)
       for (const service of ['dynamodb', 'sqs'])
         for (const kind of ['lost-answer', 'server-error'] as const)
@@ -142,12 +157,12 @@ export class HandlerRun {
     const waves = PERIODS * perPeriod
     const partOf = (total: number): number =>
       Math.ceil((total * (wave + 1)) / waves) - Math.ceil((total * wave) / waves)
-    for (let kill = 0; kill < partOf(kills); kill += 1) this.#kill(pathsOf(this.#pick(CONSUMERS)).handler)
+    for (let kill = 0; kill < partOf(kills); kill += 1) this.#kill(pathsOf(this.#pick(HANDLERS)).handler)
     // `hold` cannot wait for scheduled events, so the load's reminders are sent without a delay.
     const writes = this.#load.take(partOf(events)).map((write) => ({ ...write, dueInSeconds: undefined }))
     const place = wave % perPeriod
     const isRedriving = place % REDRIVE_EVERY_WAVES === 1 && wave > 1
-    if (isRedriving) for (const name of CONSUMERS) this.#dependencies[name].repair()
+    if (isRedriving) for (const name of HANDLERS) this.#dependencies[name].repair()
     // The keepers are killed while they move the previous period's dead letters. Their next run races the redrive.
     const isKeeperKilled = place === 0 && wave > 0
     await Promise.all([
@@ -174,7 +189,7 @@ export class HandlerRun {
   /** Ends the faults and redrives everything. Events that die again must then outlast the dead-letter queue's 14 days. */
   async #cleanUp(): Promise<void> {
     this.#cloud.faults.clear()
-    for (const name of CONSUMERS) this.#dependencies[name].recover()
+    for (const name of HANDLERS) this.#dependencies[name].recover()
     await this.#runKeepers(false)
     await this.#redrive()
     await this.#endPeriod()
@@ -212,7 +227,7 @@ export class HandlerRun {
   /** A command that races the keeper may not see every letter. It says so, and a later one redrives the rest. */
   async #redrive(): Promise<void> {
     await Promise.all(
-      CONSUMERS.map(async (name) => {
+      HANDLERS.map(async (name) => {
         const args = ['redrive', '--consumer', name, '--all', '--include-old', '--yes', '--rate', '1000']
         const { code, lines } = await runCommand(this.#cloud, 'Chaos', args)
         if (code !== 0) this.#log(`  redrive of ${name}: ${lines.at(-1)}`)
