@@ -15,6 +15,7 @@ import { run } from '../../../cli/commands/run.js'
 import { signIn } from '../../../cli/test/commands/set-up.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
+import { FakeProvider } from '../../patterns/fake-provider.js'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { bundleFunction } from '../../support/cloud/bundle-function.js'
 import {
@@ -58,9 +59,9 @@ export const released: Version = {
 }
 
 /** The consumer `Ledger` is in a second stack, so the upgrade also has to keep the first one's exports. */
-function synthesise(version: Version, propsOf: PropsOf): string {
+function synthesise(version: Version, propsOf: PropsOf, hasPayments: boolean): string {
   const { TransactionalOutbox, RateLimit } = version.constructs
-  const { ledger, mail, totals } = define(version.library)
+  const { ledger, mail, totals, pay } = define(version.library)
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const [shop, team] = [new Stack(app, 'Shop'), new Stack(app, 'Team')]
   const outbox = new TransactionalOutbox(shop, 'Outbox', propsOf(new Topic(shop, 'Alarms')))
@@ -73,9 +74,8 @@ function synthesise(version: Version, propsOf: PropsOf): string {
     const handler = handlerFunction(stack, `${ROLE}Function`, {
       code: Code.fromAsset(version.code),
       timeout: Duration.seconds(30),
-      // Just after a release, both versions have the same code. The description makes the deployment update it anyway.
-      description: version.name,
-      environment: { ROLE, EFFECTS_TABLE: effects.tableName },
+      // Just after a release, both versions have the same code. The variable makes the deployment update it anyway.
+      environment: { ROLE, VERSION: version.name, EFFECTS_TABLE: effects.tableName },
     })
     effects.grant(handler, 'dynamodb:UpdateItem')
     return handler
@@ -85,14 +85,33 @@ function synthesise(version: Version, propsOf: PropsOf): string {
   outbox.addConsumer(totals, { handler: functionOf(shop, 'Totals'), fifo: true, inbox: { table: effects } })
   const rateLimit = new RateLimit(shop, 'Provider', { events: 2, per: Duration.seconds(1) })
   outbox.addConsumer(mail, { handler: functionOf(shop, 'Mail'), rateLimit })
+  if (hasPayments) {
+    const handler = functionOf(shop, 'Pay')
+    outbox.grantReadWrite(handler)
+    outbox.addConsumer(pay, {
+      handler,
+      // Only a rate limit can be paused.
+      rateLimit: new RateLimit(shop, 'Charges', { events: 10, per: Duration.seconds(1) }),
+      // A failed try is still waiting when a deployment has ended.
+      retry: { backoffBase: Duration.minutes(10) },
+    })
+  }
   // The local cloud gives out only the credentials of functions.
   outbox.grantOnCall(handlerFunction(shop, 'OnCall').role ?? expect.unreachable())
   return app.synth().directory
 }
 
-/** Deploys the stack with the last release, in a local cloud that enforces IAM. It stops with the test. */
-export async function setUpReleasedApp(stack: UpgradedStack) {
-  const cloud = await startEnforcedCloud({ assembly: synthesise(released, stack.released) })
+/**
+ * Deploys the stack with the last release, in a local cloud that enforces IAM. It stops with the test.
+ *
+ * @param hasPayments adds the consumer `Pay`, which calls `provider`
+ */
+export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false) {
+  const provider: FakeProvider = new FakeProvider(() => cloud.clock.now())
+  const cloud = await startEnforcedCloud({
+    assembly: synthesise(released, stack.released, hasPayments),
+    outsideApis: (request) => provider.answer(request),
+  })
   const documents = DynamoDBDocument.from(new DynamoDBClient(cloud.clientConfig))
   const sqs = new SQSClient(cloud.clientConfig)
   onTestFinished(async () => {
@@ -121,12 +140,13 @@ export async function setUpReleasedApp(stack: UpgradedStack) {
 
   return {
     cloud,
+    provider,
     written,
     writtenSince: (time: number) => [...written.values()].filter(({ writtenAt }) => writtenAt >= time).length,
     write,
     /** Each change of a resource waits for one event, and runs while the next one is written. */
     async deployUnderTraffic(version: Version, propsOf: PropsOf) {
-      const assembly = synthesise(version, propsOf)
+      const assembly = synthesise(version, propsOf, hasPayments)
       let running = writeNext()
       const changes = await cloud.deploy(assembly, {
         onChange: async ({ type }) => {
@@ -159,6 +179,15 @@ export async function setUpReleasedApp(stack: UpgradedStack) {
       return Object.fromEntries(
         Items.filter(({ pk }) => pk === consumer).map(({ sk, versions }) => [sk, versions]),
       )
+    },
+    /** The charges that `Pay` has saved, by the ID of the order's event. */
+    async savedCharges(): Promise<Record<string, string[]>> {
+      const { Items = [] } = await documents.query({
+        TableName: cloud.physicalId('Shop/Outbox/Table'),
+        KeyConditionExpression: 'pk = :pk',
+        ExpressionAttributeValues: { ':pk': 'PAYMENT' },
+      })
+      return Object.fromEntries(Items.map(({ sk, chargeIds }) => [sk, chargeIds]))
     },
     /** How many events the writer has counted in its own item. */
     async countedEvents(): Promise<unknown> {
