@@ -2,7 +2,7 @@
 // shows whether there can have been others. This puts the two together.
 
 import { dueTime } from '../../event/due-time.js'
-import type { Claimed, Deadline } from '../inbox/outside-effects.js'
+import type { Claimed, MessageFacts } from '../inbox/outside-effects.js'
 import type { Delivery } from '../message/delivery.js'
 import { isLastTry, type RetrySchedule, type Try } from '../message/retry-schedule.js'
 import { includedAtOf, isSentAgain } from '../message/sent-again.js'
@@ -13,14 +13,15 @@ const USUAL_DELAY = 15 * 60_000
 
 /** One message's try of an outside effect. */
 export class OutsideTry {
-  readonly deadline: Deadline
+  readonly facts: MessageFacts
   /** After the claim, this counts from the event's first try. A redriven or duplicate message is younger than that. */
   counted: Try
   readonly #attempt: Attempt
   readonly #schedule: RetrySchedule | undefined
 
   constructor(attempt: Attempt, schedule: RetrySchedule | undefined) {
-    this.deadline = {
+    this.facts = {
+      isRedelivered: attempt.current.attempt > 1,
       giveUpSeconds: schedule?.giveUpSeconds,
       includedAt: includedAtOf(attempt.received.record),
     }
@@ -41,8 +42,8 @@ export class OutsideTry {
 }
 
 /** Whether the event may have been tried without this inbox, as before a rename. */
-function mayHaveRunElsewhere({ received: { record, message }, current }: Attempt): boolean {
-  if (current.number > 1 || isSentAgain(record)) return true
+function mayHaveRunElsewhere({ received: { record, message } }: Attempt): boolean {
+  if (isSentAgain(record)) return true
   if (message === undefined || message.source !== undefined) return false
   // Without its envelope, as in a FIFO queue of a classic bus, a replay to the bus has no mark. But it comes late.
   const { occurredAt, availableAt } = message.metadata

@@ -62,6 +62,15 @@ async function setUp(options = {}) {
 const askForPause = () =>
   Promise.reject(new RetryLaterError('Quota', { seconds: 600, pausesRateLimit: true }))
 
+/** Another event pauses the rate limit, so this one's message gets no turn. Returns that message. */
+async function waitThroughPause(app, pause = HOUR) {
+  app.handler.act = askForPause
+  await app.deliver([app.send(app.order('b').body)])
+  const message = await app.deliverNew()
+  app.clock.advance(pause)
+  return message
+}
+
 describe('`wasTried`', () => {
   it.each([{}, { isFifo: true }, { isLimited: true }])(
     'is false after a backlog of three days (%j)',
@@ -100,6 +109,25 @@ describe('`wasTried`', () => {
     app.handler.act = () => undefined
     for (const message of [paused, waiting]) await app.deliver([message])
     expect(app.wereTried()).toEqual([false, true, false])
+  })
+
+  it('stays true while a message waits for its turn, if this inbox has not seen its first delivery', async () => {
+    const app = await setUp({ isLimited: true })
+    app.handler.act = askForPause
+    await app.deliver([app.send(app.order('b').body)])
+    const message = Object.assign(app.send(app.body), { attempt: 1 })
+    for (const wait of [0, HOUR]) {
+      app.clock.advance(wait)
+      await app.deliver([message])
+    }
+    expect(app.wereTried()).toEqual([false, true])
+  })
+
+  it('is true after a crash that follows a wait for a turn', async () => {
+    const app = await setUp({ isLimited: true })
+    const message = await waitThroughPause(app)
+    await app.deliver([await app.crash(message)])
+    expect(app.wereTried().slice(1)).toEqual([false, true])
   })
 
   it.each([
@@ -166,6 +194,15 @@ it('a pause starts no deadline', async () => {
   await app.deliverNew()
   await app.deliverNew(48 * HOUR)
   expect([app.tries.length, app.reasons()]).toEqual([2, []])
+})
+
+it('a wait for a turn starts no deadline', async () => {
+  const app = await setUp({ isLimited: true })
+  const message = await waitThroughPause(app, 48 * HOUR)
+  app.handler.act = () => Promise.reject(new RangeError())
+  await app.deliver([message])
+  await app.deliver([message])
+  expect([app.tries.length, app.reasons()]).toEqual([3, []])
 })
 
 describe('--include-old', () => {
@@ -246,12 +283,16 @@ describe("`recover` copies a former inbox's unfinished try", () => {
     })
   }
 
-  it('so that the next try knows of a pause', async () => {
-    const app = await setUp()
-    await recover(app, {})
-    await app.deliverNew(48 * HOUR)
-    expect(app.wereTried()).toEqual([true])
-  })
+  it.each([false, true])(
+    'so that the next try knows of a pause (after a wait for a turn: %s)',
+    async (hasWaited) => {
+      const app = await setUp({ isLimited: true })
+      if (hasWaited) await waitThroughPause(app)
+      await recover(app, {})
+      await app.deliverNew(48 * HOUR)
+      expect(app.wereTried().slice(Number(hasWaited))).toEqual([true])
+    },
+  )
 
   it.each([0, 1])('so that its time counts, also after %i tries under the new name', async (newTries) => {
     const app = await setUp()

@@ -66,10 +66,11 @@ export class ModelledInbox {
     const hasLock = stored?.['obInProgressToken']?.S === values?.[':token']?.S
     if (!(isClaim ? stored === undefined || isUnlocked : hasLock))
       throw Object.assign(new Error(), { name: 'ConditionalCheckFailedException', Item: stored })
+    const { obHasOnlyWaited: _, ...kept } = stored ?? {}
     if (isClaim)
       this.#effects.set(key, {
         obFirstTriedAt: values[':now'],
-        ...stored,
+        ...kept,
         obInboxStatus: values[':begun'],
         obInProgressUntil: values[':until'],
         obInProgressToken: values[':token'],
