@@ -14,7 +14,7 @@ describe('createConsumerWithoutInbox', () => {
   it('handles events, and reports failures per message', async () => {
     const handled: string[] = []
     const handler = createConsumerWithoutInbox(cache, {
-      ThingHappened: ({ data }) => handled.push(data.text),
+      ThingHappened: ({ data }) => void handled.push(data.text),
     })
     const event = eventBridgeEvent(thingHappened.create({ aggregateId: 'a', data: { text: 'hello' } }))
     const Records = [

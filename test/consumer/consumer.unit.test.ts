@@ -114,7 +114,7 @@ describe('reading a message', () => {
     expect(ignoring.handled).toEqual([])
     const seen: EventWithoutOrder[] = []
     const withHandler = createConsumer(defineConsumer('Audit', { allEvents: true, effects: 'repeatable' }), {
-      '*': (event) => seen.push(event),
+      '*': (event) => void seen.push(event),
     })
     expect(await withHandler(sqsEvent([body]))).toEqual(failures())
     expect(seen).toMatchObject([{ eventType: 'OrderShipped', data: body.data, context: {} }])

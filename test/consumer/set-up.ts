@@ -1,6 +1,12 @@
 import { vi } from 'vitest'
 import type { KeyNames } from '../../lib/environment.js'
-import { createConsumer, defineConsumer, type EventWithoutOrder, type OutboxEvent } from '../../lib/index.js'
+import {
+  createConsumer,
+  defineConsumer,
+  type EventWithoutOrder,
+  type HandlerResult,
+  type OutboxEvent,
+} from '../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../lib/testing/index.js'
 import { orderPaid, payment } from '../support/events.js'
 import { FakeClock, START } from '../support/fake-clock.js'
@@ -78,5 +84,5 @@ export const paid = (aggregateId = 'a', version?: number) => eventBridgeEvent(pa
 export const mail = defineConsumer('mail', { events: [orderPaid], effects: 'repeatable' })
 
 /** Creates that consumer with a fixed clock. By default, each wait is the shortest: half of the backoff. */
-export const consumerOf = (OrderPaid: (event: EventWithoutOrder) => unknown, random = () => 0) =>
+export const consumerOf = (OrderPaid: (event: EventWithoutOrder) => HandlerResult, random = () => 0) =>
   createConsumer(mail, { OrderPaid }, { clock: new FakeClock(), random })

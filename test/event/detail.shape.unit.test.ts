@@ -36,7 +36,7 @@ describe('a flat event', () => {
     const event = paid.create({ aggregateId: 'o-1', aggregateVersion: 3, data: { total: 5 } })
     const seen: unknown[] = []
     const payments = defineConsumer('Payments', { events: [paid], effects: 'repeatable' })
-    await recordConsumer(payments, { Paid: (got) => seen.push(got) }).deliver(event)
+    await recordConsumer(payments, { Paid: (got) => void seen.push(got) }).deliver(event)
     expect(seen).toMatchObject([{ eventId: event.eventId, aggregateVersion: 3, data: { total: 500 } }])
   })
 

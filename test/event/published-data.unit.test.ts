@@ -30,7 +30,7 @@ const unmarkedEvent = (data: unknown) => ({ ...create(z.any(), data), eventId: u
 async function handlerGets(definition: ReturnType<typeof define>, event: OutboxEvent, isReplay = false) {
   const got: unknown[] = []
   const payments = defineConsumer('Payments', { events: [definition], effects: 'repeatable' })
-  const handler = createConsumer(payments, { Paid: ({ data }) => got.push(data) })
+  const handler = createConsumer(payments, { Paid: ({ data }) => void got.push(data) })
   await handler(eventBridgeEvent(event, { isReplay }))
   return got[0]
 }

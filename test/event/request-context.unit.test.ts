@@ -85,7 +85,7 @@ describe('`requestContext`', () => {
     const contexts: unknown[] = []
     const { deliver } = recordConsumer(
       notes,
-      { Noted: ({ context }) => contexts.push(context) },
+      { Noted: ({ context }) => void contexts.push(context) },
       { contextSigner },
     )
     await deliver(...events)

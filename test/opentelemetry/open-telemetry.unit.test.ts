@@ -6,6 +6,7 @@ import {
   createConsumerWithoutInbox,
   defineConsumer,
   type EventWithoutOrder,
+  type HandlerResult,
   PermanentError,
 } from '../../lib/index.js'
 import { type OpenTelemetryOptions, openTelemetry } from '../../lib/opentelemetry/index.js'
@@ -39,7 +40,10 @@ const shipping = defineConsumer('Shipping', { events: [thingHappened], effects: 
 const cache = defineConsumer('Cache', { events: [thingHappened], effects: 'repeatable' })
 const handlers = { ThingHappened: () => {} }
 
-function consumer(handler: (event: EventWithoutOrder) => unknown = () => {}, options?: OpenTelemetryOptions) {
+function consumer(
+  handler: (event: EventWithoutOrder) => HandlerResult = () => {},
+  options?: OpenTelemetryOptions,
+) {
   return recordConsumer(shipping, { ThingHappened: handler }, { tracing: openTelemetry(options) })
 }
 

@@ -342,7 +342,7 @@ describe('a handler that reads', () => {
     [12, 12],
   ])('with `attempts: %s`, runs %i times while its item keeps changing', async (attempts, runs) => {
     const { deliver, add } = await setUp()
-    const handle = vi.fn((_, tx) => raise(tx).then(() => add(Key)))
+    const handle = vi.fn((_, tx) => raise(tx).then(async () => void (await add(Key))))
     expect(await deliver(handle, [newEvent()], { attempts })).toMatchObject([{ code: 'CONFLICT' }])
     expect(handle).toHaveBeenCalledTimes(runs)
   })
@@ -372,7 +372,7 @@ describe('a handler that reads', () => {
   it('counts as a duplicate if another delivery of its event has changed the item', async () => {
     const { deliver, stored } = await setUp()
     const events = [newEvent()]
-    const duplicate = () => deliver((_, tx) => raise(tx), events)
+    const duplicate = async () => void (await deliver((_, tx) => raise(tx), events))
     expect(await deliver((_, tx) => raise(tx).then(duplicate), events, { attempts: 1 })).toEqual([])
     expect(await stored(Key)).toMatchObject({ n: 2 })
   })

@@ -192,7 +192,7 @@ describe('a `run` in a handler', () => {
 
   it("commits with the inbox's record, so a duplicate writes nothing", async () => {
     const { deliver, writes, events } = recordConsumer(stock, (outbox) => ({
-      OrderPaid: (_event, _tx) => useCasesOf(outbox).save(),
+      OrderPaid: (_event, _tx) => useCasesOf(outbox).save().then(ignore),
     }))
     await deliver(event, event)
     expect(writes).toHaveLength(1)
@@ -209,7 +209,7 @@ describe('a `run` in a handler', () => {
 
   it('needs the option `outbox`', async () => {
     const { save, writes } = setUp()
-    const { deliver } = recordConsumer(stock, { OrderPaid: () => save() })
+    const { deliver } = recordConsumer(stock, { OrderPaid: () => save().then(ignore) })
     await expect(deliver(event)).rejects.toMatchObject(noTransaction('to a consumer as `outbox`'))
     expect(writes).toEqual([])
   })

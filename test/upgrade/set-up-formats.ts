@@ -10,6 +10,7 @@ import {
   createConsumer,
   defineConsumer,
   defineEvent,
+  type HandlerResult,
   Outbox,
   type OutboxEvent,
 } from '../../lib/index.js'
@@ -175,7 +176,7 @@ function deploy(
 
 const events = [changed]
 
-export const mailer = (table: Deployment, effect: (event: ConsumedEvent) => unknown) =>
+export const mailer = (table: Deployment, effect: (event: ConsumedEvent) => HandlerResult) =>
   deploy(table, () =>
     createConsumer(
       defineConsumer('mailer', { events, effects: 'outside' }),

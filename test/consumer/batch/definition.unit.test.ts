@@ -37,8 +37,8 @@ describe('a wrong form does not start:', () => {
 })
 
 it.each([
-  ['throws', (events: unknown[]) => events.map(String)],
-  ['rejects', async (events: unknown[]) => events.map(String)],
+  ['throws', (events: unknown[]) => void events.map(String)],
+  ['rejects', async (events: unknown[]) => void events.map(String)],
   ['does nothing', () => undefined],
 ])('`recordConsumer` names the fix for a batch handler without `tx` that %s', (_, handler) => {
   expect(() => recordConsumer(defineTotals(2), handler)).toThrow('write `(events, _tx)`')

@@ -1,5 +1,11 @@
 import { describe, expect, it } from 'vitest'
-import { type ConsumerHandlers, defineConsumer, type Outbox, type Transaction } from '../../../lib/index.js'
+import {
+  type ConsumerHandlers,
+  defineConsumer,
+  type HandlerResult,
+  type Outbox,
+  type Transaction,
+} from '../../../lib/index.js'
 import { recordConsumer } from '../../../lib/testing/index.js'
 import { orderPaid, thingHappened } from '../../support/events.js'
 import { add, defineTotals, payments } from './set-up.js'
@@ -23,11 +29,14 @@ describe("an error counts only the handler's actions:", () => {
   const key = { pk: 'A', sk: 'A' }
   const withDate = { Item: { ...key, at: new Date(0) } }
 
-  it.each<[string, (tx: Transaction) => unknown, string]>([
+  it.each<[string, (tx: Transaction) => HandlerResult, string]>([
     [
       'two writes to one item',
-      (tx) => [tx.update(add(1)), tx.update(add(1))],
-      'Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them',
+      (tx) => {
+        tx.update(add(1))
+        tx.update(add(1))
+      },
+      "Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them",
     ],
     [
       'an item that is too large',
@@ -43,7 +52,7 @@ describe("an error counts only the handler's actions:", () => {
     ['a write without its item', (tx) => tx.put({} as never), 'Expected action 0 to have `Item`'],
     [
       'too many actions',
-      (tx) => Array.from({ length: 100 }, (_, sk) => tx.put({ Item: { pk: 'A', sk: String(sk) } })),
+      (tx) => void Array.from({ length: 100 }, (_, sk) => tx.put({ Item: { pk: 'A', sk: String(sk) } })),
       '101 actions, including its events and 1 that the inbox adds',
     ],
   ])('%s', async (_, write, message) => {

@@ -1,6 +1,12 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { ENVIRONMENT } from '../../../lib/environment.js'
-import { createConsumer, defineConsumer, Outbox, type Transaction } from '../../../lib/index.js'
+import {
+  createConsumer,
+  defineConsumer,
+  type HandlerResult,
+  Outbox,
+  type Transaction,
+} from '../../../lib/index.js'
 import { RECORDED_CONSUMER, RecordedTable } from '../../../lib/testing/recorded-table.js'
 import { orderPaid, payment } from '../../support/events.js'
 import { capturedOutput } from '../../support/output.js'
@@ -22,7 +28,7 @@ interface Deployment {
 
 /** Handles one event with an inbox in the table `inbox`. Returns the tables that it has written, and its error. */
 async function handle(
-  work: (tx: Transaction) => unknown,
+  work: (tx: Transaction) => HandlerResult,
   { inbox = 'own table', outbox, batch }: Deployment = {},
 ) {
   vi.stubEnv(ENVIRONMENT.inboxTableName, 'inbox')
@@ -53,7 +59,7 @@ const refusal = (message: RegExp) => ({
 const ONLY_INBOX = /to have a `TableName`.*holds only its inbox.*`inbox.table` only before the first event/
 
 describe('a call without `TableName`', () => {
-  it.each<[string, (tx: Transaction) => unknown]>([
+  it.each<[string, (tx: Transaction) => HandlerResult]>([
     ['get', (tx) => tx.get({ Key })],
     ['put', put],
     ['update', (tx) => tx.update({ Key, UpdateExpression: 'REMOVE a' })],

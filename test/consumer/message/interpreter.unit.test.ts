@@ -6,6 +6,7 @@ import {
   defineConsumer,
   defineEvent,
   type EventWithoutOrder,
+  type HandlerResult,
 } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { emittedWarnings } from '../../support/output.js'
@@ -25,9 +26,9 @@ describe('a body that a middleware has parsed', () => {
     ;(data as typeof input.data).amounts.push(500)
     return data
   }
-  const changeData = ({ data }: EventWithoutOrder) => change(data)
+  const changeData = ({ data }: EventWithoutOrder) => void change(data)
   const audit = defineConsumer('Audit', { allEvents: true, effects: 'repeatable' })
-  const record = (event: ConsumedDefinition<'Paid'>, Paid: (event: EventWithoutOrder) => unknown) =>
+  const record = (event: ConsumedDefinition<'Paid'>, Paid: (event: EventWithoutOrder) => HandlerResult) =>
     recordConsumer(defineConsumer('Books', { events: [event], effects: 'repeatable' }), { Paid })
 
   // The consumer writes this body to a held event's copy, or to the dead-letter queue.
@@ -38,7 +39,7 @@ describe('a body that a middleware has parsed', () => {
     [
       'a handler, in the context',
       paid,
-      () => record(paid, ({ context }) => Object.assign(context, { tenant: 'b' })),
+      () => record(paid, ({ context }) => void Object.assign(context, { tenant: 'b' })),
     ],
   ])('is not changed by %s', async (_, written, setUp) => {
     const sent = eventBridgeEvent(written.create(input))
@@ -56,7 +57,7 @@ describe('a transform in the schema of a plain event', () => {
   function setUp(source: string, options: object = {}) {
     const paid = defineEvent('Paid', { ...ORDER, source, aggregateIdPath: 'id', schema: inEuros, ...options })
     const amounts: number[] = []
-    const Paid = (event: ConsumedEvent<'Paid', typeof data>) => amounts.push(event.data.amount)
+    const Paid = (event: ConsumedEvent<'Paid', typeof data>) => void amounts.push(event.data.amount)
     const books = defineConsumer('Books', { events: [paid], effects: 'transaction' })
     const created = paid.create({ aggregateId: 'a', data })
     return {

@@ -3,7 +3,13 @@ import { Consumer } from '../../../lib/consumer/consumer.js'
 import { ConsumerReport } from '../../../lib/consumer/consumer-report.js'
 import { consumerParts } from '../../../lib/consumer/create-consumer.js'
 import { definitionSettings } from '../../../lib/consumer/setup/definition-settings.js'
-import { type ConsumedEvent, type Delivery, defineConsumer, deliveryOf } from '../../../lib/index.js'
+import {
+  type ConsumedEvent,
+  type Delivery,
+  defineConsumer,
+  deliveryOf,
+  type HandlerResult,
+} from '../../../lib/index.js'
 import { silentTelemetry } from '../../../lib/telemetry/sink.js'
 import {
   eventBridgeEvent,
@@ -21,7 +27,7 @@ afterEach(() => {
   vi.useRealTimers()
 })
 
-const delay = (milliseconds: number) => new Promise((resolve) => setTimeout(resolve, milliseconds))
+const delay = (milliseconds: number) => new Promise<void>((resolve) => setTimeout(resolve, milliseconds))
 const never = () => new Promise<never>(() => undefined)
 const payments = (count: number) =>
   sqsEvent(Array.from({ length: count }, (_, index) => eventBridgeEvent(payment('a', index + 1))))
@@ -35,7 +41,7 @@ function contextOf(timeout: number) {
 async function invoke(
   timeout: number,
   input: unknown,
-  handle: (event: ConsumedEvent) => unknown,
+  handle: (event: ConsumedEvent) => HandlerResult,
   {
     effects = 'repeatable',
     ...options
@@ -133,7 +139,9 @@ describe('a handler', () => {
       const { signal } = deliveryOf(event)
       signals.push(signal)
       if (event.aggregateVersion === 1) return undefined
-      return new Promise((_, reject) => signal.addEventListener('abort', () => reject(new Error('aborted'))))
+      return new Promise<never>((_, reject) =>
+        signal.addEventListener('abort', () => reject(new Error('aborted'))),
+      )
     }
     expect(await invoke(10_000, payments(2), handle, { onError })).toEqual({ failed: 1, left: 1_000 })
     expect(signals.map(({ aborted }) => aborted)).toEqual([false, true])
@@ -180,7 +188,7 @@ describe('a handler', () => {
     const got: ConsumedEvent[] = []
     const { handler } = recordConsumer(
       defineConsumer('Search', { events: [orderPaid], effects: 'transaction', order: 'report' }),
-      { OrderPaid: (event, _tx) => got.push(event) },
+      { OrderPaid: (event, _tx) => void got.push(event) },
     )
     const context = { ...contextOf(10_000), awsRequestId: 'request' }
     await handler(sqsEvent([eventBridgeEvent(payment('a', 1))], { attempt: 3 }), context)

@@ -22,7 +22,7 @@ function setUp(definition = placed()) {
   const handled: EventWithoutOrder[] = []
   const { deliver } = recordConsumer(
     defineConsumer('Audit', { events: [definition], effects: 'transaction' }),
-    { Placed: (event, _tx) => handled.push(event) },
+    { Placed: (event, _tx) => void handled.push(event) },
   )
   return { deliver, handled }
 }

@@ -90,7 +90,7 @@ describe('an ordered consumer', () => {
     const handled: number[] = []
     const { deliver } = recordConsumer(
       defineConsumer('History', { events: [thingHappened], effects: 'transaction', order: 'fromFirst' }),
-      { ThingHappened: ({ data }, _tx) => handled.push(Number(data.text)) },
+      { ThingHappened: ({ data }, _tx) => void handled.push(Number(data.text)) },
     )
     return { deliver, handled }
   }

@@ -140,7 +140,7 @@ describe('after `giveUpAfter`, in an ordered consumer', () => {
       state.runs += 1
       if (!state.crashes) return undefined
       // Like a crash, this never returns.
-      return new Promise(() => state.crash())
+      return new Promise<never>(() => state.crash())
     }
     const ledger = defineConsumer('ledger', {
       events: [orderPaid],

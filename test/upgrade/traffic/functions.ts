@@ -59,7 +59,9 @@ function chooseHandler(): unknown {
   if (ROLE === 'Pay') return createPayConsumer(VERSION === 'today')
   if (ROLE !== 'Mail') return write
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient())
-  const send = (event: Received) => documents.send(new UpdateCommand(effectOf(event)))
+  const send = async (event: Received) => {
+    await documents.send(new UpdateCommand(effectOf(event)))
+  }
   return createConsumer(mail, { Changed: send, Due: send })
 }
 

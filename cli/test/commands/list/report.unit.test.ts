@@ -5,6 +5,7 @@ import { UNATTENDED } from '../../../commands/operation.js'
 import { dead, setUpDeadLetters } from '../shared/consumers/set-up.js'
 
 it.each([
+  ['ReturnedValue', [expect.stringContaining('may have happened, and a redrive repeats them')]],
   ['PartlyFailed', [expect.stringContaining('a redrive repeats them')]],
   ['ReturnedFailure', []],
 ])(
