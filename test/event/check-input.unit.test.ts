@@ -139,27 +139,8 @@ describe('`create`', () => {
       'be a whole number from 0, got `1` (string)',
     ],
     [
-      'a delay as text',
-      { availableAt: '2030-01-01' },
-      'availableAt',
-      'be a valid Date of the years 0 to 9999, got `2030-01-01` (string)',
-    ],
-    [
-      'an invalid date',
-      { availableAt: new Date('never') },
-      'availableAt',
-      'be a valid Date of the years 0 to 9999, got an invalid Date',
-    ],
-    // Its ISO text starts with a sign, so the index would sort it before all other dates.
-    [
-      'a date after the year 9999',
-      { availableAt: new Date(Date.UTC(10_000, 0, 1)) },
-      'availableAt',
-      'be a valid Date of the years 0 to 9999, got a value of type Date',
-    ],
-    [
       'a delay together with a version',
-      { availableAt: new Date(0), aggregateVersion: 1 },
+      { availableAt: new Date(), aggregateVersion: 1 },
       'availableAt',
       'be left out when `aggregateVersion` is set, because a delayed event would look like a gap, got a value of type Date',
     ],

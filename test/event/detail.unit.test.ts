@@ -17,12 +17,12 @@ it('changing the data after `create` does not change the detail', () => {
 
 it('changing the context or the delay after `create` does not change the event', () => {
   const context = { tenant: 'a' }
-  const availableAt = new Date(0)
+  const availableAt = new Date('2050-01-01')
   const event = anythingGoes.create({ aggregateId: '1', data: {}, context, availableAt })
   context.tenant = 'b'
   availableAt.setTime(1)
   expect(event.context).toEqual({ tenant: 'a' })
-  expect(event.availableAt).toEqual(new Date(0))
+  expect(event.availableAt).toEqual(new Date('2050-01-01'))
 })
 
 it('an event cannot be changed', () => {

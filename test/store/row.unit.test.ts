@@ -171,10 +171,14 @@ describe('a new row', () => {
   })
 
   it('is scheduled for the sweeper if the event is delayed', () => {
-    const delayed = anythingGoes.create({ aggregateId: '1', availableAt: new Date(60_000), data: {} })
+    const delayed = anythingGoes.create({
+      aggregateId: '1',
+      availableAt: new Date('2050-01-01T00:01Z'),
+      data: {},
+    })
     expect(newRow(delayed, onlyEvent, origin)).toMatchObject({
       obShard: 'S#eu-west-1#11',
-      obDue: expect.stringMatching(/^1970-01-01T00:01:00\.000Z#[0-9a-f]{8}$/),
+      obDue: expect.stringMatching(/^2050-01-01T00:01:00\.000Z#[0-9a-f]{8}$/),
     })
   })
 
