@@ -44,6 +44,41 @@ async function handlerGetsOnlyWith(
   return handlerGets(writer, data, { ...consumer, transforms })
 }
 
+describe("a consumer's own transform that turns a number into 0", () => {
+  const anyNumbers = z.object({ x: z.number(), y: z.number() })
+  const clamp = (n: number) => Math.max(0, n)
+  const divide = (n: number) => Math.trunc(n / 100)
+
+  it.each<[string, z.ZodType, number]>([
+    ['a clamp', z.number().transform(clamp), -2],
+    ['a clamp with a bound', z.number().min(-1_000).transform(clamp), -2],
+    ['a fallback for negative numbers', z.number().nonnegative().catch(0), -2],
+    ['a fallback for large numbers', z.number().max(100).catch(0), 500],
+    ['a fallback for small numbers', z.number().min(10).catch(0), 5],
+    ['a fallback for fractions', z.int().catch(0), 2.5],
+    ['rounding down to hundreds', z.number().transform((n) => Math.floor(n / 100) * 100), 49],
+  ])('needs no `transforms` if it is %s', async (_, x, published) => {
+    const consumer = define(anyNumbers.extend({ x }))
+    expect(await handlerGets(anyNumbers, { x: published, y: 1 }, consumer)).toEqual({ x: 0, y: 1 })
+  })
+
+  it.each<[string, z.ZodRawShape]>([
+    ['a division', { x: z.number().transform(divide) }],
+    ['a division with a bound', { x: z.number().max(10_000).transform(divide) }],
+    ['a division with a fallback', { x: z.number().max(10_000).transform(divide).catch(0) }],
+    ['a subtraction with a clamp', { x: z.number().transform((n) => clamp(n - 60)) }],
+    [
+      'a division beside a clamp',
+      { x: z.number().transform(divide), y: z.number().min(-3).transform(clamp) },
+    ],
+  ])('needs `transforms` if it is %s', async (_, fields) => {
+    const consumer = define(anyNumbers.extend(fields))
+    expect(await handlerGetsOnlyWith('consumer', anyNumbers, { x: 49, y: -2 }, consumer)).toMatchObject({
+      x: 0,
+    })
+  })
+})
+
 describe.each(LIBRARIES)('%s', (_, object) => {
   const plain = object({ total: 'number', at: 'string' })
   const inCents = object({ total: ['number', toCents], at: 'string' })
