@@ -37,6 +37,14 @@ it.each<[string, StandardSchemaV1, unknown]>([
   })
 })
 
+it("the error for a field of a union's dropped branch advises an optional field, which is then published", () => {
+  const firm = { name: 'Acme', vatId: 'DE1' }
+  expect(thrownBy(() => published(person.or(person.and({ vatId: 'string' })), firm)).message).toMatch(
+    /`data\.vatId`.*branch of a union.*optional field.*Otherwise/,
+  )
+  expect(published(person.and({ 'vatId?': 'string' }), firm)).toEqual(firm)
+})
+
 it.each<[string, StandardSchemaV1, unknown]>([
   ['only declared fields', person, ada],
   ['a record', type('Record<string, string>'), stored],
