@@ -71,9 +71,11 @@ describe('a migration', () => {
   it.each(['AWS::SQS::Queue', 'AWS::Events::Rule', 'AWS::EventsV2::Subscriber'])(
     'changes no %s between the steps',
     (type) => {
-      for (const { template } of [classic, custom])
-        for (const [id, found] of Object.entries(template.findResources(type)))
-          expect(listen.resources[id]).toEqual(found)
+      const resources = [classic, custom].flatMap(({ template }) =>
+        Object.entries(template.findResources(type)),
+      )
+      expect(resources).not.toEqual([])
+      for (const [id, found] of resources) expect(listen.resources[id]).toEqual(found)
     },
   )
 

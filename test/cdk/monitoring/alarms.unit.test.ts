@@ -230,15 +230,18 @@ describe('the topic', () => {
     setUpMonitoredStack((stack) => ({ monitoring: { topic: new Topic(stack, 'Bell'), ...props } })).template()
 
   it('is notified by every alarm', () => {
-    for (const alarm of alarmsOf(withTopic()).values()) {
+    const alarms = alarmsOf(withTopic())
+    expect(alarms.size).toBeGreaterThan(0)
+    for (const alarm of alarms.values()) {
       expect(alarm.AlarmActions).toEqual([ref('Bell')])
       expect(alarm).not.toHaveProperty('OKActions')
     }
   })
 
   it('is also notified when an alarm clears, with `notifyWhenOk`', () => {
-    for (const alarm of alarmsOf(withTopic({ notifyWhenOk: true })).values())
-      expect(alarm.OKActions).toEqual([ref('Bell')])
+    const alarms = alarmsOf(withTopic({ notifyWhenOk: true }))
+    expect(alarms.size).toBeGreaterThan(0)
+    for (const alarm of alarms.values()) expect(alarm.OKActions).toEqual([ref('Bell')])
   })
 
   it('adds no permissions to any function', () => {
