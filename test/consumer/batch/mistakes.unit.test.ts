@@ -36,7 +36,7 @@ describe("an error counts only the handler's actions:", () => {
         tx.update(add(1))
         tx.update(add(1))
       },
-      "Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them",
+      'Actions 0 and 1 of the transaction target the same item; DynamoDB allows one action per item. Merge them',
     ],
     [
       'an item that is too large',
