@@ -31,3 +31,4 @@ export declare const url: string
 export declare function shipmentOf(event: {
   readonly data: { readonly total: number }
 }): Record<string, unknown>
+export { sendReceipt } from '../guide/03-consume.js'
