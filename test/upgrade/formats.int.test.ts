@@ -35,10 +35,10 @@ const engine = setUpFormats()
 
 // If this fails, you have changed what is stored. That is a new format, which needs a recording of its own.
 it("the newest recording is what today's code writes", async () => {
-  expect(masked(await record(engine))).toEqual(masked(recording(11)))
+  expect(masked(await record(engine))).toEqual(masked(recording(12)))
 })
 
-describe.each([1, 2, 3, 4, 5, 6, 10, 11])('with the rows of format %i', (format) => {
+describe.each([1, 2, 3, 4, 5, 6, 10, 11, 12])('with the rows of format %i', (format) => {
   const { rows, mixed, inProgress } = recording(format)
 
   it("a consumer handles an aggregate in order, and continues with today's events", async () => {
@@ -68,7 +68,7 @@ describe.each([1, 2, 3, 4, 5, 6, 10, 11])('with the rows of format %i', (format)
   })
 })
 
-describe.each([3, 4, 5, 6, 10, 11])('in format %i', (format) => {
+describe.each([3, 4, 5, 6, 10, 11, 12])('in format %i', (format) => {
   const { rows, holding = [], operated, transformed = [], request: requested, tries } = recording(format)
 
   it('a held event is handled from its copy, and not again from its message', async () => {
@@ -112,7 +112,7 @@ describe.each([3, 4, 5, 6, 10, 11])('in format %i', (format) => {
 
 const positionIn = (inbox: readonly Item[] = []) => inbox.filter(({ sk }) => sk === 'ORDER')
 
-describe.each([4, 5, 6, 10, 11])("with format %i's marks in the inbox", (format) => {
+describe.each([4, 5, 6, 10, 11, 12])("with format %i's marks in the inbox", (format) => {
   const { rows, failing, unheld, unstarted, unordered = [], holding } = recording(format)
 
   /** Delivers today's events with these versions to a consumer that starts anywhere. */
@@ -161,8 +161,8 @@ it("format 6's drop of a missing event is read and written whole", async () => {
   ])
 })
 
-describe('in format 11', () => {
-  const { rows, tenantRequest, user, failedTry, scheduled = [], stopped } = recording(11)
+describe.each([11, 12])('in format %i', (format) => {
+  const { rows, tenantRequest, user, failedTry, scheduled = [], stopped } = recording(format)
 
   it("a failed try's record lets the next try run, but not a retry that comes too late", async () => {
     const effect = vi.fn()
@@ -210,4 +210,20 @@ describe('in format 11', () => {
     )
     expect(read).toEqual(keys.map((Key) => ({ ...Key, n: 1 })))
   })
+})
+
+it.each([
+  [11, 'newer', []],
+  [11, 'older', ['a1', 'a3']],
+  [12, 'newer', []],
+  [12, 'older', []],
+])("format %i's position, after another version 1 that is %s, lets %j run", async (format, age, expected) => {
+  const running = recording(format).stopped?.map(({ obRestartedAt: _, ...position }) => position)
+  const handled: string[] = []
+  const consumer = ledger(await tableWith(engine, running), handled)
+  vi.setSystemTime(age === 'newer' ? NOW + MINUTE : NOW - MINUTE)
+  await consumer(batchOf(await write(engine, [1])), context)
+  vi.setSystemTime(NOW + 2 * MINUTE)
+  await consumer(batchOf(await write(engine, [3])), context)
+  expect(handled).toEqual(expected)
 })

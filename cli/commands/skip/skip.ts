@@ -1,8 +1,9 @@
 import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { type Aggregate, InboxStore, type InboxTable } from '../../../lib/consumer/inbox/inbox-store.js'
+import { beginningOf } from '../../../lib/consumer/inbox/position-notes.js'
 import { type Place, type Position, positionBefore } from '../../../lib/consumer/message/order.js'
-import type { EventTimes } from '../../../lib/consumer/message/restart.js'
+import type { PassedEvents } from '../../../lib/consumer/message/restart.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError, isDenied } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
@@ -23,7 +24,7 @@ export interface Move extends Plan {
   readonly consumer: Consumer & { readonly inbox: InboxTable }
   readonly aggregate: Aggregate
   readonly from: Position | undefined
-  readonly times: EventTimes
+  readonly times: PassedEvents
   readonly to: Place
   readonly isBack: boolean
 }
@@ -69,7 +70,7 @@ export function skip(
     const {
       consumer: { name, inbox },
       from,
-      times: { restartedAt },
+      times,
     } = move
     // Events can arrive while the user thinks, and a held or an `old` one does not move the position.
     if (options.yes !== true) await check(move, feedback)
@@ -79,8 +80,11 @@ export function skip(
     const { aggregateType, aggregateId } = aggregate
     const record = { ...by, consumer: name, aggregateType, aggregateId, from: from ?? null, to, isBack }
     const store = new InboxStore(clients.documents, name, inbox)
+    const { restartedAt } = times
+    // A move back ends the stop, and leaves the first event behind with the earlier life.
+    const kept = isBack ? {} : { ...beginningOf(times), restartedAt }
     // The times of the passed events are unknown, but they have all occurred by now.
-    const notes = { movedAt: now, occurredAt: now, restartedAt: isBack ? undefined : restartedAt }
+    const notes = { ...kept, movedAt: now, occurredAt: now }
     const put = store.moveTo(positionBefore(to), aggregate, { highest: from, restartedAt }, notes)
     const position = { ...put, TableName: inbox.tableName }
     await clients.documents.send(

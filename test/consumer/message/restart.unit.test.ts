@@ -1,7 +1,7 @@
 import { SQSClient } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
-import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { type ConsumerOrder, createConsumer, defineConsumer } from '../../../lib/index.js'
 import { eventBridgeEvent, recordConsumer, sqsEvent } from '../../../lib/testing/index.js'
 import { orderMoved, orderPaid, payment } from '../../support/events.js'
@@ -11,7 +11,8 @@ import { capturedOutput } from '../../support/output.js'
 import { DAY, stubHoldVariables, stubInboxVariables } from '../set-up.js'
 
 const output = capturedOutput()
-afterEach(() => vi.unstubAllEnvs())
+beforeEach(() => void vi.useFakeTimers({ toFake: ['Date'], now: START }))
+afterEach(() => void vi.useRealTimers().unstubAllEnvs())
 
 const timeAt = (second: number): string => new Date(START + second * 1_000).toISOString()
 
@@ -73,6 +74,27 @@ describe.each(['fromFirst', 'fromHere'] as const)(
       expect(await run(at(2, 1), first, at(3, 62))).toEqual(['next', 'no call', 'stopped'])
     })
 
+    it("is stopped although a new version has overtaken the earlier life's", async () => {
+      const { run } = setUp(order)
+      const outcomes = await run(at(1, 0), at(2, 61), at(3, 2), at(1, 60), at(4, 63))
+      expect(outcomes).toEqual(['first', 'next', 'next', 'stopped', 'stopped'])
+    })
+
+    it('is stopped by the earlier life, if the consumer began with the new one', async () => {
+      const { run } = setUp(order)
+      expect(await run(at(1, 60), at(1, 0), at(2, 1), at(2, 61))).toEqual([
+        'first',
+        ...Array(3).fill('stopped'),
+      ])
+    })
+
+    it('is stopped by an event without a readable time', async () => {
+      const { run } = setUp(order)
+      const timeless = at(1, 60)
+      timeless.detail['metadata'].occurredAt = 'yesterday'
+      expect(await run(at(1, 0), timeless)).toEqual(['first', 'stopped'])
+    })
+
     it('is stopped by a type without a handler too', async () => {
       const { run } = setUp(order)
       await run(at(1, 0), at(2, 1, { type: orderMoved.type }))
@@ -84,8 +106,8 @@ describe.each(['fromFirst', 'fromHere'] as const)(
 it.each([
   ['fromFirst', 10, 'old'],
   ['fromFirst', 10.001, 'stopped'],
-  ['fromHere', 15, 'old'],
-  ['fromHere', 15.001, 'stopped'],
+  ['fromHere', 10, 'old'],
+  ['fromHere', 10.001, 'stopped'],
   ['report', 3_600, 'old'],
 ] as const)(
   'with %s, after an event of second 10, a passed version of second %d is %s',
@@ -93,9 +115,43 @@ it.each([
     const { run } = setUp(order)
     // The position must keep the latest time, and not that of its own event.
     await run(at(1, 10), at(2, 8))
-    expect(await run(at(1, second))).toEqual([outcome])
+    expect(await run(at(2, second))).toEqual([outcome])
   },
 )
+
+describe('a version below the first one that the consumer has seen', () => {
+  it.each([
+    [60, ['old', 'next']],
+    [DAY, ['old', 'next']],
+    [DAY + 0.001, ['stopped', 'stopped']],
+  ])('is created %d seconds later, and it and the next version are %j', async (second, outcomes) => {
+    const { run } = setUp('fromHere')
+    await run(at(50, 0), at(51, 1))
+    expect(await run(at(1, second), at(52, second + 1))).toEqual(outcomes)
+  })
+
+  it('is late after more than a day too, if a passed event is newer', async () => {
+    const { run } = setUp('fromHere')
+    expect(await run(at(2, 0), at(3, 3 * DAY), at(1, 2 * DAY))).toEqual(['first', 'next', 'old'])
+  })
+
+  it("is late if it is below the order's `fromVersion`", async () => {
+    const { run } = setUp({ fromVersion: 2 })
+    expect(await run(at(2, 0), at(1, 60), at(3, 61))).toEqual(['first', 'old', 'next'])
+  })
+
+  it("stops nothing until the new life reaches the consumer's first version", async () => {
+    const { run } = setUp('fromHere')
+    expect(await run(at(2, 0), at(1, 60), at(2, 61))).toEqual(['first', 'old', 'stopped'])
+  })
+
+  it('is late after the first event has failed once', async () => {
+    const { run, failNext } = setUp('fromHere')
+    const first = at(2, 0)
+    failNext(new Error('Outage'))
+    expect(await run(first, first, at(1, 60), at(2, 61))).toEqual(['Outage', 'first', 'old', 'stopped'])
+  })
+})
 
 it('a duplicate of a type without a handler stops nothing, although the inbox has no record of it', async () => {
   const { run } = setUp()
@@ -119,6 +175,12 @@ describe('a replay', () => {
     const replayed = [at(1, 0, { isReplay }), at(1, 60, { isReplay }), at(3, 62, { isReplay })]
     expect(await run(...replayed)).toEqual(['old', 'stopped', 'stopped'])
   })
+
+  it("does not extend a stop to the events of the consumer's own life", async () => {
+    const { run } = setUp()
+    await run(at(1, 30), at(1, 60))
+    expect(await run(at(1, 0, { isReplay }), at(2, 31))).toEqual(['old', 'next'])
+  })
 })
 
 it('an event is retried if its aggregate could not be stopped', async () => {
@@ -131,7 +193,7 @@ it('an event is retried if its aggregate could not be stopped', async () => {
 
 describe('in a deployed consumer', () => {
   /** The aggregate's position is at version 2, and has these attributes besides. */
-  function setUpDeployed(attributes: object) {
+  function setUpDeployed(attributes: object, order: ConsumerOrder = 'fromFirst') {
     stubInboxVariables({ tableName: 'inbox' })
     stubHoldVariables(DAY, 10)
     const sqs = mockClient(SQSClient).resolves({})
@@ -145,7 +207,7 @@ describe('in a deployed consumer', () => {
     const client = Object.assign(DynamoDBDocumentClient.from(rawClient()), { send })
     const orders: unknown[] = []
     const handler = createConsumer(
-      ledger('fromFirst'),
+      ledger(order),
       { OrderPaid: ({ order }) => void orders.push(order) },
       { client, logErrorMessages: false, clock: { now: () => START + 40_000, sleep: async () => {} } },
     )
@@ -158,6 +220,30 @@ describe('in a deployed consumer', () => {
   it("the log names the fix, even without the handler's error messages", async () => {
     expect(await setUpDeployed({ obOccurredAt: timeAt(1) })(at(1, 60))).toEqual([])
     expect(output()).toMatch(/becomes a dead letter.*outbox skip .* --back.*"aggregateId":"a"/)
+  })
+
+  it.each([
+    ['fromFirst', 10, ['old']],
+    ['fromFirst', 10.001, []],
+    ['fromHere', 15, ['old']],
+    ['fromHere', 15.001, []],
+  ] as const)(
+    'with %s, a position of second 10 without a first event runs a passed version of second %d as %j',
+    async (order, second, orders) => {
+      const run = setUpDeployed({ obOccurredAt: timeAt(10), obMovedAt: timeAt(30) }, order)
+      expect(await run(at(1, second))).toEqual(orders)
+    },
+  )
+
+  it('a position without a first event still notices a restart at once after it has moved on', async () => {
+    const run = setUpDeployed({ obOccurredAt: timeAt(10), obStartedAt: timeAt(10) }, 'fromHere')
+    expect(await run(at(3, 20), at(1, 60), at(4, 63))).toEqual(['next'])
+  })
+
+  it.each([3, 5])("after `order: 'report'`, the consumer begins anew at version %i", async (version) => {
+    const run = setUpDeployed({ obMark: 'unheld' }, 'fromHere')
+    const orders = await run(at(version, 41), at(1, 100), at(version, 0), at(version + 1, 101))
+    expect(orders).toEqual([version === 3 ? 'next' : 'gap', 'old'])
   })
 
   describe.each([

@@ -51,10 +51,12 @@ it('an ordered consumer drains a reversed backlog in one go, and `outbox skip` m
     }
     await cloud.clock.advance('12s')
   }
-  async function history(): Promise<string[]> {
+  async function read(pk: string) {
     const TableName = cloud.physicalId('Shop/Outbox/Orders/Inbox')
-    return (await documents.send(new GetCommand({ TableName, Key: { pk: 'HISTORY#a' } }))).Item?.['history']
+    return (await documents.send(new GetCommand({ TableName, Key: { pk } }))).Item
   }
+  const history = async (): Promise<string[]> => (await read('HISTORY#a'))?.['history']
+  const firstEventId = async () => (await read('INBOX-ORDER#Orders#Thing#a'))?.['obFirstEventId']
   async function run(command: string, role = 'Skipper', ask?: () => Promise<string>) {
     const { credentials } = await cloud.clientConfigAs(`Shop/${role}`)
     vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
@@ -95,6 +97,7 @@ it('an ordered consumer drains a reversed backlog in one go, and `outbox skip` m
   await cloud.clock.advance('12s')
   await send([42])
   expect((await history()).slice(40)).toEqual(['41 next', '44 next', '45 next', '42 old'])
+  expect(await firstEventId()).toBe(events[1].eventId)
 
   expect(await run('history Thing/a', 'Operator')).toMatch(
     /up to version 45 may be missing.*but it exists.*as far as version 45/s,
@@ -111,6 +114,7 @@ it('an ordered consumer drains a reversed backlog in one go, and `outbox skip` m
 
   expect(await skip('--to 2 --back --yes')).toMatch(/^1 .*Continue with --to 1\./s)
   expect(await skip('--to 1 --back --yes')).toMatch(/^0 .*Moved back/s)
+  expect(await firstEventId()).toBeUndefined()
   expect(await run('redrive --consumer Orders --all --yes')).toMatch(/^0 /)
   await cloud.clock.advance('12s')
   await publish(5)

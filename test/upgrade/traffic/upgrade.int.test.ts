@@ -30,6 +30,8 @@ async function leaveWork({ cloud, write, queued, effectsOf }: ReleasedApp, round
   await first('undeliverable')
   await cloud.clock.advance('10s')
   repair()
+  // The other version has to move this aggregate's position.
+  await first('continued')
   await first('rejected', { rejectedUntil: inMinutes(1) })
   await first('failing', { failsUntil: inMinutes(4) })
   await first('held', { aggregateVersion: 2 })
@@ -57,6 +59,7 @@ async function leaveWork({ cloud, write, queued, effectsOf }: ReleasedApp, round
 
 async function finishWork({ cloud, write, command }: ReleasedApp, round: string): Promise<void> {
   await write({ aggregateId: `${round}-held`, aggregateVersion: 1 })
+  await write({ aggregateId: `${round}-continued`, aggregateVersion: 2 })
   await cloud.clock.advance('10m')
   expect(await command('redrive', '--all', '--yes')).toContain('1 redriven')
   for (const consumer of CONSUMERS)

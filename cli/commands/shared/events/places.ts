@@ -77,16 +77,30 @@ export function restartsIn<Event extends Timed>(
   return found
 }
 
-/** Splits the events that have a version wherever the versions fall or repeat. Each part is sorted by version. */
+/**
+ * Splits the events that have a version wherever the versions repeat, or fall and don't go on where they were. Each part
+ * is sorted by version.
+ */
 export function livesOf<Event extends Timed>(events: readonly Event[]): Versioned<Event>[][] {
   const versioned = events.filter((one): one is Versioned<Event> => one.position !== undefined)
   const lives: Versioned<Event>[][] = []
-  for (const event of versioned.sort(compareTimes)) {
+  for (const [at, event] of versioned.sort(compareTimes).entries()) {
     const life = lives.at(-1)
-    if (life === undefined || life.some((earlier) => startsAgain(earlier, event))) lives.push([event])
+    const falls = life?.some((earlier) => startsAgain(earlier, event))
+    if (life === undefined || (falls && !goesOn(life, versioned.slice(at)))) lives.push([event])
     else life.push(event)
   }
   return lives.map((life) => life.sort((a, b) => comparePlaces(a.position, b.position)))
+}
+
+/** A new life repeats a place before it gets beyond the earlier one. So without a repeat, a writer was only late. */
+function goesOn(life: readonly Versioned<Timed>[], later: readonly Versioned<Timed>[]): boolean {
+  const places = new Set(life.map(({ position }) => versionText(position)))
+  const next = life.reduce((highest, { position }) => Math.max(highest, position.version), 0) + 1
+  return (
+    later.some(({ position }) => position.version === next) &&
+    !later.some(({ position }) => places.has(versionText(position)))
+  )
 }
 
 /** Whether the later event repeats the earlier one's place, or is too far below it for the clocks to explain. */

@@ -194,6 +194,18 @@ describe('planBack for a stopped aggregate', () => {
     ['where it is, after a rollback', stopped(2, '2:handled | 1:handled 2:handled 3:failed', 3)],
     ['where it is, after the event was dropped', stopped(2, '2:handled | 2:dropped', 3)],
     ['where it is, if the event after that is missing', stopped(2, '2:handled | 2:dropped 4:failed', 3)],
+    [
+      "after the new life's event, if the earlier life stopped it",
+      stopped(1, '| 1:failed 2:dropped 1:handled 2:failed', 2),
+    ],
+    [
+      "after the new life's event, although the earlier life ran further",
+      stopped(3, '| 1:failed 2:handled 3:handled 1:handled', 2),
+    ],
+    [
+      'at the first of two versions that were used twice',
+      stopped(2, '1:handled 2:handled | 2:failed 3:failed 3:failed', 2),
+    ],
     ['past a new event, with --force', stopped(2, '2:handled | 1:failed 3:failed', 3, true)],
   ])('continues %s', (_, given) => {
     expect(planBack(given)).toEqual({ skipped: [], passed: [] })
@@ -204,6 +216,21 @@ describe('planBack for a stopped aggregate', () => {
       'past a new event',
       stopped(2, '2:handled | 1:failed 2:failed', 2),
       /1 is failed. Continue with --to 1\./,
+    ],
+    [
+      'while an event of an overtaken life is held',
+      stopped(1, '| 1:failed 3:held 1:handled', 2, true),
+      /3 is held.*Wait until it is a dead letter\. Drop it \(3:held\)/,
+    ],
+    [
+      'while an event of an overtaken life is a dead letter',
+      stopped(1, '| 1:failed 2:failed 1:handled 2:failed', 2),
+      /earlier life's version 2 is failed.*event\. Drop it/,
+    ],
+    [
+      'past the end of an overtaken life',
+      stopped(3, '| 1:failed 2:handled 3:handled 1:handled', 4),
+      /Continue with --to 2\./,
     ],
     ['to an event that has run', stopped(2, '2:handled | 1:handled 2:handled', 1), /Continue with --to 3\./],
     [
