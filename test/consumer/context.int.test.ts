@@ -69,7 +69,7 @@ describe('passing on the context of a consumed event', () => {
   const KEY = 'k'.repeat(32)
 
   it.each<[string, boolean]>([
-    ['drops a context that the consumer has not verified, if the outbox signs', false],
+    ['fails on a context that the consumer has not verified, if the outbox signs', false],
     ['keeps a context that the consumer has verified', true],
   ])('%s', async (_, isVerified) => {
     const contextSigner = hmacContextSigner(KEY)
@@ -79,17 +79,18 @@ describe('passing on the context of a consumed event', () => {
     await written.outbox.transact((tx) => tx.publish(paidBy({ tenant: 'a' })))
     const { metadata, data } = written.events[0] ?? {}
     const handler = createConsumer(mail, { OrderPaid: publish }, isVerified ? { contextSigner } : {})
-    await handler(sqsEvent([{ metadata, data }]))
-    expect(events[0]?.metadata['context']).toEqual(isVerified ? { tenant: 'a' } : undefined)
+    const { batchItemFailures } = await handler(sqsEvent([{ metadata, data }]))
+    expect(batchItemFailures).toHaveLength(isVerified ? 0 : 1)
+    expect(events.map((event) => event.metadata['context'])).toEqual(isVerified ? [{ tenant: 'a' }] : [])
   })
 
   it('drops a value of more than 256 characters', async () => {
-    const { outbox, events } = recordOutbox({ contextKeys: ['tenant'] })
+    const { outbox, events } = recordOutbox({ contextKeys: ['actor'] })
     const handler = createConsumer(mail, {
       OrderPaid: () => outbox.transact((tx) => tx.publish(cancelled())),
     })
     const { metadata, data } = eventBridgeEvent(paidBy({})).detail as { metadata: object; data: unknown }
-    await handler(sqsEvent([{ metadata: { ...metadata, context: { tenant: 'x'.repeat(257) } }, data }]))
+    await handler(sqsEvent([{ metadata: { ...metadata, context: { actor: 'x'.repeat(257) } }, data }]))
     expect(events).toMatchObject([{ metadata: { causationId: expect.any(String) } }])
     expect(events[0]?.metadata['context']).toBeUndefined()
   })

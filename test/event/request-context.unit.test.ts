@@ -3,9 +3,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { defineConsumer, defineEvent, hmacContextSigner, type RequestContext } from '../../lib/index.js'
 import { recordConsumer, recordOutbox } from '../../lib/testing/index.js'
-import { emittedWarnings } from '../support/output.js'
 
-const warnings = emittedWarnings()
 const noted = defineEvent('Noted', { version: 1, aggregateType: 'Note', schema: z.object({}) })
 const note = (more: RequestContext & { aggregateId?: string } = {}) =>
   noted.create({ aggregateId: 'n-1', data: {}, ...more })
@@ -42,7 +40,7 @@ describe('`requestContext`', () => {
     expect(events[0]?.metadata['correlationId']).toBe(event.eventId)
   })
 
-  it('has lower priority than the consumed event and `create`, key by key', async () => {
+  it('comes between `create` and the consumed event key by key, and last for the correlation ID', async () => {
     const { deliver, events } = recordConsumer(
       defineConsumer('Notes', { events: [noted], effects: 'transaction' }),
       () => ({
@@ -51,31 +49,16 @@ describe('`requestContext`', () => {
       {
         contextKeys: ['a', 'b', 'c'],
         requestContext: () => ({
-          context: { a: 'request', b: 'request', c: 'request' },
+          context: { a: 'request', b: 'request' },
           correlationId: 'request',
         }),
       },
     )
-    await deliver(note({ context: { a: 'cause', b: 'cause' }, correlationId: 'cause' }))
+    await deliver(note({ context: { a: 'create', b: 'cause', c: 'cause' }, correlationId: 'cause' }))
     expect(events.map(({ metadata }) => metadata)).toMatchObject([
-      { context: { a: 'create', b: 'cause', c: 'request' }, correlationId: 'cause' },
-      { context: { a: 'cause', b: 'cause', c: 'request' }, correlationId: 'create' },
+      { context: { a: 'create', b: 'request', c: 'cause' }, correlationId: 'cause' },
+      { context: { a: 'request', b: 'request', c: 'cause' }, correlationId: 'create' },
     ])
-  })
-
-  it.each([
-    ['warns if the consumed event has another value', 'secret-b', undefined, 1],
-    ['does not warn if the consumed event has the same value', 'secret-a', undefined, 0],
-    ['does not warn if `create` decides', 'secret-b', { tenant: 'secret-b' }, 0],
-  ])('%s', async (_, tenant, context, count) => {
-    const { deliver } = recordConsumer(
-      notes,
-      (outbox) => ({ Noted: () => outbox.transact((tx) => tx.publish(note({ context }))) }),
-      { contextKeys: ['tenant', 'actor'], requestContext: () => ({ context: { tenant, actor: 'system' } }) },
-    )
-    await deliver(note({ context: { tenant: 'secret-a' } }), note({ context: { tenant: 'secret-a' } }))
-    const warning = expect.stringMatching(/^HINT_CONTEXT_CONFLICT: (?!.*secret).*`context.tenant`/)
-    expect(warnings()).toEqual(Array(count).fill(warning))
   })
 
   it('is signed, so a consumer accepts it and refuses a changed one', async () => {

@@ -47,13 +47,13 @@ it.each<[string, () => unknown, string[]]>([
     ['HINT_KEY_FOR_TWO_TRANSACTIONS'],
   ],
   [
-    "an inherited value wins over the request context's default",
+    'the request context replaces an inherited value',
     () =>
       recordConsumer(shipping, () => ({ OrderPaid: (_event, tx) => tx.publish(payment('o-2')) }), {
         contextKeys: ['actor'],
         requestContext: () => ({ context: { actor: 'system' } }),
       }).deliver(orderPaid.create({ ...paid, context: { actor: 'ada' } })),
-    ['HINT_CONTEXT_CONFLICT'],
+    [],
   ],
   [
     "a writer's schema renames a field, and the consumer has its own schema",

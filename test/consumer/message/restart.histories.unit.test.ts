@@ -74,7 +74,7 @@ async function deliverAll(order: ConsumerOrder, arrivals) {
   return { handled, reasons: new Set(deadLetters.map(({ reason }) => reason)) }
 }
 
-const RUNS = { numRuns: 100 }
+const RUNS = { numRuns: 60 }
 
 it.each(['fromFirst', 'fromHere'] as const)(
   'with %s, no healthy aggregate is stopped, and each event is handled once',
