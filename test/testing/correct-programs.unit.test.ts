@@ -35,7 +35,7 @@ it.each<[string, () => unknown, string[]]>([
         orderPaid.create({ ...paid, availableAt: new Date() }),
       )
     },
-    ['HINT_UNORDERED_EVENT'],
+    [],
   ],
   [
     'a retry runs a transaction again, because a later step has failed',

@@ -17,7 +17,8 @@ import { isBetween, isObject } from '../../util/guards.js'
 export type ConsumerEffects = 'transaction' | 'outside' | 'repeatable'
 
 /**
- * How a consumer orders the events of each aggregate, by their `aggregateVersion`.
+ * How a consumer orders the events of each aggregate, by their `aggregateVersion`. Except with `report`, a new event
+ * without one becomes a dead letter, unless it was scheduled: see docs/ordering.md#events-without-a-version
  *
  * - `fromFirst`: an event waits for all earlier ones, starting at version 1.
  * - `{ fromVersion }`: the same, for aggregates that start at another version.

@@ -222,6 +222,13 @@ describe('in a deployed consumer', () => {
     expect(output()).toMatch(/becomes a dead letter.*outbox skip .* --back.*"aggregateId":"a"/)
   })
 
+  it('the log names the fix for an event without a version too', async () => {
+    expect(await setUpDeployed({})(eventBridgeEvent(payment('a')))).toEqual([])
+    expect(output()).toMatch(
+      /becomes a dead letter.*Set `aggregateVersion`.*"errorCode":"NoAggregateVersion"/,
+    )
+  })
+
   it.each([
     ['fromFirst', 10, ['old']],
     ['fromFirst', 10.001, []],
