@@ -37,17 +37,13 @@ describe('`event.order`', () => {
   it('is `next` between the versions of one transaction', async () => {
     const table = await engine.table()
     const { outbox, events } = recordOutbox()
-    await outbox.transact((tx) => tx.publish(payment('o', 1), payment('p'), payment('o', 2)))
+    await outbox.transact((tx) => tx.publish(payment('o', 1), payment('p', 1), payment('o', 2)))
     await outbox.transact((tx) => tx.publish(payment('o', 3)))
     stubHoldVariables(1, 1)
     const setup = setUpOrderConsumer(table, { order: 'fromFirst' })
     for (const { metadata, data } of events)
       expect(await setup.handler(sqsEvent([{ metadata, data }]))).toEqual({ batchItemFailures: [] })
-    expect(setup.seenOrder.filter((entry) => !entry.startsWith('undefined'))).toEqual([
-      '1.0 first',
-      '2.1 next',
-      '3 next',
-    ])
+    expect(setup.seenOrder).toEqual(['1.0 first', '1 first', '2.1 next', '3 next'])
   })
 
   it('is undefined for an event without a version', async () => {

@@ -16,7 +16,7 @@ function setUp(order: ConsumerOrder) {
 }
 
 function withAttributes(event, attributes: Record<string, string>) {
-  const [record] = sqsEvent([event]).Records
+  const [record] = sqsEvent([eventBridgeEvent(event)]).Records
   const entries = Object.entries(attributes).map(([name, stringValue]) => [
     name,
     { dataType: 'String', stringValue },
@@ -62,7 +62,7 @@ describe('an ordered consumer, for an event without a version,', () => {
   it("still refuses it if its message has the sender's own attributes", async () => {
     const { handler, deadLetters, orders } = setUp('fromFirst')
     await handler(withAttributes(payment('a'), { lane: 'bulk' }))
-    expect([orders, deadLetters.length]).toEqual([[], 1])
+    expect([orders, deadLetters]).toMatchObject([[], [{ reason: 'NoAggregateVersion' }]])
   })
 
   const definition = { events: [], effects: 'transaction', order: 'fromFirst', allEventsOf: 'Order' } as const
