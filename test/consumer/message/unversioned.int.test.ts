@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { runCli } from '../../support/cli/run-cli.js'
 import { followCloudClock } from '../../support/time/follow-cloud.js'
 import { happened, setUpConsumerCloud } from '../set-up-cloud.js'
@@ -6,6 +6,10 @@ import { happened, setUpConsumerCloud } from '../set-up-cloud.js'
 it("an ordered consumer's event without a version is a dead letter, until a redrive or a replay handles it", async () => {
   const { cloud, publish, history } = await setUpConsumerCloud(['Holding'])
   followCloudClock(cloud)
+  const { credentials } = cloud.clientConfig
+  vi.stubEnv('AWS_ACCESS_KEY_ID', credentials.accessKeyId)
+  vi.stubEnv('AWS_SECRET_ACCESS_KEY', credentials.secretAccessKey)
+  onTestFinished(() => void vi.unstubAllEnvs())
   async function run(command: string): Promise<string> {
     const place = `--stack Shop --endpoint-url ${cloud.endpoint} --region ${cloud.region}`
     const { code, out, error } = await runCli(`${command} ${place}`.split(' '))
@@ -18,7 +22,7 @@ it("an ordered consumer's event without a version is a dead letter, until a redr
   await publish(happened('a', undefined), happened('b', undefined))
   await cloud.quiet()
   await cloud.clock.advance('12s')
-  expect((await run('list --consumer Holding')).match(/NoAggregateVersion/g)).toHaveLength(2)
+  expect((await run('list --consumer Holding --status dead')).match(/NoAggregateVersion/g)).toHaveLength(2)
   expect(await histories()).toEqual([[], []])
 
   await run('redrive --consumer Holding --aggregate Thing/a --yes')
