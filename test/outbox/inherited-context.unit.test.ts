@@ -124,9 +124,9 @@ describe("a handler's event", () => {
 
   it('inherits in a `transact` inside `withTurns`', async () => {
     const { deliver, events } = recordConsumer(mail, (outbox) => ({
-      OrderPaid: withTurns(async (_event, turn) => {
+      OrderPaid: withTurns(async ({ eventId }, turn) => {
         await turn()
-        await outbox.transact((tx) => tx.publish(paid()))
+        await outbox.transact((tx) => tx.publish(paid()), { idempotency: { key: eventId, input: null } })
       }),
     }))
     await deliver(paid({ context: acme }))
@@ -151,6 +151,11 @@ describe('an event that changes a field of a context without a tenant', () => {
   it.each([
     ["a handler's `tx`", billing, () => ({ OrderPaid: (_event, tx) => tx.publish(sale()) })],
     ["an outside handler's `transact`", mail, inOwnTransaction],
+    [
+      "an outside handler's `save`",
+      mail,
+      () => ({ OrderPaid: (_event, save) => save((tx) => tx.publish(sale())) }),
+    ],
     ["a repeatable handler's `transact`", cache, inOwnTransaction],
     ["a batch handler's `tx`", totals, (causes, tx) => tx.publish(...causes.map((cause) => sale({ cause })))],
   ])('makes a dead letter at once in %s, and spares the other events', async (_, definition, handlers) => {
