@@ -1,11 +1,11 @@
 /** The JSON of a request with an idempotency key. Its input is only hashed, but its result has to be read back. */
 
 import { types } from 'node:util'
-import { OutboxError, type OutboxErrorCode } from '../errors.js'
-import { TRANSACTION_MAX_BYTES } from '../limits.js'
-import { shownKey } from '../util/field-name.js'
-import { isObject, usesPrivateMembers } from '../util/guards.js'
-import { isPlainObject, isRawJson } from '../util/json.js'
+import { OutboxError, type OutboxErrorCode } from '../../errors.js'
+import { TRANSACTION_MAX_BYTES } from '../../limits.js'
+import { shownKey } from '../../util/field-name.js'
+import { isObject, usesPrivateMembers } from '../../util/guards.js'
+import { isPlainObject, isRawJson } from '../../util/json.js'
 
 /** Leaves room in the 400 KB item for its other attributes. */
 const RESULT_MAX_BYTES = 400_000

@@ -2,8 +2,8 @@
 // another's result, and write nothing. A list shows its parts, so each is checked as a value. A string shows only what a
 // template or `JSON.stringify` has made of them.
 
-import { invalidOption, type OutboxError } from '../errors.js'
-import { parseJson } from '../util/json.js'
+import { invalidOption, type OutboxError } from '../../errors.js'
+import { parseJson } from '../../util/json.js'
 
 /** `fetch` sends this text for a header whose value is missing. */
 const MISSING_HEADER = 'undefined'

@@ -1,5 +1,5 @@
-import { warnOnce } from '../util/warn-once.js'
-import type { Idempotency } from './transact-options.js'
+import { warnOnce } from '../../util/warn-once.js'
+import type { Idempotency } from './idempotency-options.js'
 
 /** A call of `transact` with an idempotency key that has got its result. */
 interface Call {

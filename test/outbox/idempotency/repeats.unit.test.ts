@@ -1,10 +1,10 @@
 import { GetCommand, TransactGetCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
-import type { Idempotency, Outbox, Transaction } from '../../lib/index.js'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
-import { emittedWarnings } from '../support/output.js'
+import type { Idempotency, Outbox, Transaction } from '../../../lib/index.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { canceled, setUpOutbox } from '../../support/mocked-outbox.js'
+import { emittedWarnings } from '../../support/output.js'
 
 const warnings = emittedWarnings()
 const request = (key = 'secret:1'): Idempotency => ({ key, input: ['pay', 'secret'] })

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import type { Idempotency } from '../../lib/index.js'
-import { assertIdempotencyKey } from '../../lib/outbox/idempotency-key.js'
-import { recordOutbox } from '../../lib/testing/index.js'
+import type { Idempotency } from '../../../lib/index.js'
+import { assertIdempotencyKey } from '../../../lib/outbox/idempotency/idempotency-key.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
 
 type Key = Idempotency['key']
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { defineConsumer, type Idempotency, type Outbox } from '../../lib/index.js'
-import { recordConsumer } from '../../lib/testing/index.js'
-import { orderPaid, payment } from '../support/events.js'
-import { FakeClock } from '../support/fake-clock.js'
+import { defineConsumer, type Idempotency, type Outbox } from '../../../lib/index.js'
+import { recordConsumer } from '../../../lib/testing/index.js'
+import { orderPaid, payment } from '../../support/events.js'
+import { FakeClock } from '../../support/fake-clock.js'
 
 const DAY = 86_400_000
 

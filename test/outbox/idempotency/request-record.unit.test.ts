@@ -8,12 +8,12 @@ import {
   mayHaveCommitted,
   type RequestContext,
   type Transaction,
-} from '../../lib/index.js'
-import { decryptResult } from '../../lib/outbox/encrypted-result.js'
-import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
-import { capturedOutput, emittedWarnings } from '../support/output.js'
+} from '../../../lib/index.js'
+import { decryptResult } from '../../../lib/outbox/idempotency/encrypted-result.js'
+import { eventBridgeEvent, recordOutbox, sqsEvent } from '../../../lib/testing/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { canceled, setUpOutbox } from '../../support/mocked-outbox.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
 
 capturedOutput()
 // These tests pass one `idempotency` object with different callbacks, which gets a warning.

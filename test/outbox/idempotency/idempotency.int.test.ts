@@ -9,9 +9,9 @@ import {
   type OutboxOptions,
   type Transaction,
   withoutOutboxItems,
-} from '../../lib/index.js'
-import { LAYOUTS, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { FakeClock, START } from '../support/fake-clock.js'
+} from '../../../lib/index.js'
+import { LAYOUTS, type Layout, useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { FakeClock, START } from '../../support/fake-clock.js'
 
 const engine = useDynamoDbEngine()
 const booked = defineEvent('Booked', { version: 1, aggregateType: 'Account', schema: z.object({}) })

@@ -1,7 +1,7 @@
 import { GetCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { setUpOutbox } from '../support/mocked-outbox.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { setUpOutbox } from '../../support/mocked-outbox.js'
 
 const withInput = (input: unknown) => ({ idempotency: { key: 'alice:1', input } })
 
