@@ -1,6 +1,6 @@
 import type { TransactWriteCommandInput } from '@aws-sdk/lib-dynamodb'
 import { marshall, unmarshall } from '@aws-sdk/util-dynamodb'
-import { MARSHALLED_MEMBERS } from '../lib/outbox/read-guard.js'
+import { MARSHALLED_MEMBERS } from '../lib/outbox/reads/read-guard.js'
 import type { NewOrder } from './handlers/transact.js'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { functionVariables } from './shared/environment.js'

@@ -4,7 +4,7 @@
 import { type AttributeValue, DynamoDBClient, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { isOutboxError } from '../../../lib/errors.js'
 import { Outbox } from '../../../lib/outbox/outbox.js'
-import type { StoredItem } from '../../../lib/outbox/read-set.js'
+import type { StoredItem } from '../../../lib/outbox/reads/read-set.js'
 import type { Check, CheckContext } from '../check.js'
 
 const AS_PLANNED = 'only unchanged items committed'
@@ -42,7 +42,7 @@ export const TRANSACTION_READS: Check = {
   kind: 'requirement',
   assumption:
     'A condition compares maps, lists, sets, binary values and 38-digit numbers exactly, and can compare 100 attributes.',
-  dependents: ['lib/outbox/read-guard.ts', 'docs/guarantees.md'],
+  dependents: ['lib/outbox/reads/read-guard.ts', 'docs/guarantees.md'],
   expected: AS_PLANNED,
   run: async (context) => {
     const wrong: string[] = []

@@ -4,7 +4,7 @@
 // locks its items while it writes, and DynamoDB cancels any other transaction that needs one of them.
 
 import type { AttributeValue, CancellationReason } from '@aws-sdk/client-dynamodb'
-import { ORIGIN, type SentAction } from '../../../lib/outbox/read-guard.js'
+import { ORIGIN, type SentAction } from '../../../lib/outbox/reads/read-guard.js'
 import { INBOX_PREFIX } from '../../../lib/store/layout.js'
 import { canceled } from '../../support/mocked-outbox.js'
 import { sleep, time } from './time.js'

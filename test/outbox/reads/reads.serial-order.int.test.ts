@@ -4,11 +4,11 @@
 import { DeleteCommand, ScanCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
-import type { Transaction } from '../../lib/index.js'
-import { mayHaveCommitted } from '../../lib/outbox/commit-attempts.js'
-import { seededRandom } from '../../local/cloud/time/seeded-random.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { capturedOutput } from '../support/output.js'
+import type { Transaction } from '../../../lib/index.js'
+import { mayHaveCommitted } from '../../../lib/outbox/commit-attempts.js'
+import { seededRandom } from '../../../local/cloud/time/seeded-random.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { capturedOutput } from '../../support/output.js'
 import {
   type Account,
   type Committed,
@@ -16,9 +16,9 @@ import {
   hasSerialOrder,
   type Items,
   viewOf,
-} from './serial-order.js'
-import { newEvent, setUpReads } from './set-up-reads.js'
-import { shuffleCalls } from './shuffle-calls.js'
+} from '../serial-order.js'
+import { newEvent, setUpReads } from '../set-up-reads.js'
+import { shuffleCalls } from '../shuffle-calls.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()

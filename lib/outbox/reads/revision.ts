@@ -3,9 +3,9 @@
 
 import { randomUUID } from 'node:crypto'
 import type { TransactWriteItem } from '@aws-sdk/client-dynamodb'
-import { isOutboxItem } from './outbox-items.js'
-import type { TransactItem } from './transact-item.js'
-import { addAssignment, canAddAttribute, namedAttributes, withoutActionsOn } from './update-expression.js'
+import { isOutboxItem } from '../outbox-items.js'
+import type { TransactItem } from '../transact-item.js'
+import { addAssignment, canAddAttribute, namedAttributes, withoutActionsOn } from '../update-expression.js'
 
 export const REVISION = 'obRevision'
 

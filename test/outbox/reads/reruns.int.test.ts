@@ -3,12 +3,12 @@
 import { DeleteCommand } from '@aws-sdk/lib-dynamodb'
 import DataLoader from 'dataloader'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createConsumer, defineConsumer, OutboxUnitOfWork, type Transaction } from '../../lib/index.js'
-import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../lib/testing/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { anythingGoes } from '../support/events.js'
-import { capturedOutput, emittedWarnings } from '../support/output.js'
-import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
+import { createConsumer, defineConsumer, OutboxUnitOfWork, type Transaction } from '../../../lib/index.js'
+import { eventBridgeEvent, recordConsumer, recordOutbox, sqsEvent } from '../../../lib/testing/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { anythingGoes } from '../../support/events.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
+import { asAnotherRequest, newEvent, setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()

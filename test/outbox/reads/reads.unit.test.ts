@@ -1,11 +1,11 @@
 import { GetItemCommand, TransactWriteItemsCommand } from '@aws-sdk/client-dynamodb'
 import { NumberValue } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
-import type { Transaction } from '../../lib/index.js'
-import { payment } from '../support/events.js'
-import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
+import type { Transaction } from '../../../lib/index.js'
+import { payment } from '../../support/events.js'
+import { canceled, setUpOutbox } from '../../support/mocked-outbox.js'
 
-import { emittedWarnings } from '../support/output.js'
+import { emittedWarnings } from '../../support/output.js'
 
 const warnings = emittedWarnings()
 const Key = { pk: 'a', sk: '-' }

@@ -2,11 +2,11 @@ import { inspect } from 'node:util'
 import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { DeleteCommand, NumberValue, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Transaction } from '../../lib/index.js'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { capturedOutput } from '../support/output.js'
-import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
+import type { Transaction } from '../../../lib/index.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { capturedOutput } from '../../support/output.js'
+import { asAnotherRequest, newEvent, setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()

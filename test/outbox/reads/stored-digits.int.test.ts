@@ -1,9 +1,9 @@
 import { inspect } from 'node:util'
 import { type AttributeValue, GetItemCommand, PutItemCommand } from '@aws-sdk/client-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { Outbox } from '../../lib/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { setUpReads } from './set-up-reads.js'
+import { Outbox } from '../../../lib/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 afterEach(() => vi.unstubAllEnvs())

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { OutboxError, type Transaction } from '../../lib/index.js'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { payment } from '../support/events.js'
-import { FakeClock } from '../support/fake-clock.js'
-import { emittedWarnings } from '../support/output.js'
+import { OutboxError, type Transaction } from '../../../lib/index.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { payment } from '../../support/events.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { emittedWarnings } from '../../support/output.js'
 
 const warnings = emittedWarnings()
 

@@ -1,10 +1,10 @@
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import type { Outbox, Transaction } from '../../lib/index.js'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { capturedOutput, emittedWarnings } from '../support/output.js'
-import { asAnotherRequest, newEvent, setUpReads } from './set-up-reads.js'
+import type { Outbox, Transaction } from '../../../lib/index.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { capturedOutput, emittedWarnings } from '../../support/output.js'
+import { asAnotherRequest, newEvent, setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()

@@ -7,10 +7,10 @@
 import { types } from 'node:util'
 import type { AttributeValue } from '@aws-sdk/client-dynamodb'
 import { NumberValueImpl } from '@aws-sdk/util-dynamodb'
-import { invalidOption } from '../errors.js'
-import { shownKey } from '../util/field-name.js'
-import { isObject } from '../util/guards.js'
-import { isMarshalledAsMap } from './storable-copy.js'
+import { invalidOption } from '../../errors.js'
+import { shownKey } from '../../util/field-name.js'
+import { isObject } from '../../util/guards.js'
+import { isMarshalledAsMap } from '../storable-copy.js'
 
 /** The stored texts of the numbers that were read as one value at one path, in their order. */
 type Digits = Map<string, string[]>

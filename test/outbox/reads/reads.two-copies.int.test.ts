@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build } from 'esbuild'
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest'
-import type { Outbox } from '../../lib/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { capturedOutput } from '../support/output.js'
-import { newEvent, setUpReads } from './set-up-reads.js'
+import type { Outbox } from '../../../lib/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { capturedOutput } from '../../support/output.js'
+import { newEvent, setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 capturedOutput()

@@ -1,10 +1,10 @@
 // The usual mistakes with `tx.get`, and how each one is reported.
 
-import { errorName, invalidOption, isOutboxError, OutboxError } from '../errors.js'
-import { isObject } from '../util/guards.js'
-import { warnOnce } from '../util/warn-once.js'
-import { CUT_TEXT_FIX } from './storable-copy.js'
-import { comparable, type ItemAddress, type TransactItem, targets, untargeted } from './transact-item.js'
+import { errorName, invalidOption, isOutboxError, OutboxError } from '../../errors.js'
+import { isObject } from '../../util/guards.js'
+import { warnOnce } from '../../util/warn-once.js'
+import { CUT_TEXT_FIX } from '../storable-copy.js'
+import { comparable, type ItemAddress, type TransactItem, targets, untargeted } from '../transact-item.js'
 
 const GET_MEMBERS: readonly string[] = ['Key', 'TableName', 'ConsistentRead']
 const KEY_VALUE = /^(?:string .|binary .|number -?[\d.])/s

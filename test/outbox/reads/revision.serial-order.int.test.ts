@@ -4,9 +4,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import * as fc from 'fast-check'
 import { afterEach, expect, it, vi } from 'vitest'
-import { isOutboxError, type Transaction } from '../../lib/index.js'
-import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { asAnotherRequest, setUpReads } from './set-up-reads.js'
+import { isOutboxError, type Transaction } from '../../../lib/index.js'
+import { useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { asAnotherRequest, setUpReads } from '../set-up-reads.js'
 
 const engine = useDynamoDbEngine()
 afterEach(() => vi.unstubAllEnvs())
