@@ -2,10 +2,10 @@
 // user appears in another customer's event, or a tenant gets lost on the way. Only `tenant` and `tenantId` are known to
 // name a customer. Without them, a changed `orgId` looks like a changed `lane`, so the handler has to say what it means.
 
-import { asPermanent, OutboxError } from '../errors.js'
-import { CONTEXT_MAX_CHARACTERS, SECRET_NAME } from '../event/check-input.js'
-import { type Cause, tenantsIn } from '../event/context.js'
-import type { OutboxEvent } from '../event/event-types.js'
+import { asPermanent, OutboxError } from '../../errors.js'
+import { CONTEXT_MAX_CHARACTERS, SECRET_NAME } from '../../event/check-input.js'
+import { type Cause, tenantsIn } from '../../event/context.js'
+import type { OutboxEvent } from '../../event/event-types.js'
 
 type Context = Cause['context']
 

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
-import { defineConsumer, hmacContextSigner, type OutboxEvent, withTurns } from '../../lib/index.js'
+import { defineConsumer, hmacContextSigner, type OutboxEvent, withTurns } from '../../../lib/index.js'
 import {
   eventBridgeEvent,
   type RecorderOptions,
   recordConsumer,
   recordOutbox,
-} from '../../lib/testing/index.js'
-import { orderPaid } from '../support/events.js'
+} from '../../../lib/testing/index.js'
+import { orderPaid } from '../../support/events.js'
 
 type Context = Record<string, string>
 

@@ -1,7 +1,7 @@
-import { OutboxError } from '../errors.js'
-import type { Cause } from '../event/context.js'
-import type { OutboxEvent } from '../event/event-types.js'
-import { findingsOf } from '../event/validated-event.js'
+import { OutboxError } from '../../errors.js'
+import type { Cause } from '../../event/context.js'
+import type { OutboxEvent } from '../../event/event-types.js'
+import { findingsOf } from '../../event/validated-event.js'
 
 /**
  * Finds the consumed event that a new event inherits from. `create` keeps only the ID of its `cause`. The values come from

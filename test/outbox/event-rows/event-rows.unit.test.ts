@@ -1,11 +1,11 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
-import { defineEvent } from '../../lib/event/define-event.js'
-import type { OutboxEvent } from '../../lib/event/event-types.js'
-import type { TransactItem } from '../../lib/outbox/transact-item.js'
-import { recordOutbox } from '../../lib/testing/index.js'
-import { anythingGoes, payment } from '../support/events.js'
-import { canceled, setUpOutbox } from '../support/mocked-outbox.js'
+import { defineEvent } from '../../../lib/event/define-event.js'
+import type { OutboxEvent } from '../../../lib/event/event-types.js'
+import type { TransactItem } from '../../../lib/outbox/transact-item.js'
+import { recordOutbox } from '../../../lib/testing/index.js'
+import { anythingGoes, payment } from '../../support/events.js'
+import { canceled, setUpOutbox } from '../../support/mocked-outbox.js'
 
 const orderPlaced = defineEvent('OrderPlaced', { version: 1, aggregateType: 'Order', schema: z.any() })
 

@@ -1,11 +1,11 @@
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { describe, expect, it } from 'vitest'
-import { entryBytes } from '../../lib/event/detail.js'
-import { Outbox } from '../../lib/outbox/outbox.js'
-import { OutboxStore } from '../../lib/store/outbox-store.js'
-import { rowKey } from '../../lib/store/row.js'
-import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../support/dynamodb-engine.js'
-import { anythingGoes } from '../support/events.js'
+import { entryBytes } from '../../../lib/event/detail.js'
+import { Outbox } from '../../../lib/outbox/outbox.js'
+import { OutboxStore } from '../../../lib/store/outbox-store.js'
+import { rowKey } from '../../../lib/store/row.js'
+import { type EngineTable, LAYOUTS, useDynamoDbEngine } from '../../support/dynamodb-engine.js'
+import { anythingGoes } from '../../support/events.js'
 
 const engine = useDynamoDbEngine()
 
