@@ -6,11 +6,11 @@ import { runningCauses, tenantsIn } from '../../event/context.js'
 import type { RequestContext } from '../../event/request-context.js'
 import { REQUEST_PREFIX } from '../../store/layout.js'
 import { type CommitOptions, withRetries } from '../commit.js'
+import type { TransactItem } from '../transact-item.js'
 import { decryptResult, encryptResult } from './encrypted-result.js'
 import { keyText } from './idempotency-key.js'
-import { inputJson } from './request-json.js'
-import type { TransactItem } from '../transact-item.js'
 import { type Idempotency, MAX_TTL_SECONDS } from './idempotency-options.js'
+import { inputJson } from './request-json.js'
 
 export interface RequestRecordOptions extends CommitOptions {
   /** Part of the key's hash, so that services which share a table don't share their keys. */

@@ -15,11 +15,11 @@ import type { AttributeValue, ConditionCheck, TransactWriteItem } from '@aws-sdk
 import { marshall, type marshallOptions, unmarshall } from '@aws-sdk/util-dynamodb'
 import { OutboxError } from '../../errors.js'
 import { toAttributeValues } from '../preflight.js'
+import { type Attributes, type ItemAddress, type TransactItem, targets } from '../transact-item.js'
+import { addAssignment, namedAttributes, withoutActionsOn } from '../update-expression.js'
 import type { Read, StoredItem } from './read-set.js'
 import { REVISION } from './revision.js'
 import { withStoredDigits } from './stored-digits.js'
-import { type Attributes, type ItemAddress, type TransactItem, targets } from '../transact-item.js'
-import { addAssignment, namedAttributes, withoutActionsOn } from '../update-expression.js'
 
 /** A guard on this many attributes leaves room for the caller's condition, within an expression's 4 KB and 300 operators. */
 const MAX_ATTRIBUTES = 100

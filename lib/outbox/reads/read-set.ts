@@ -4,9 +4,9 @@ import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { convertToNative, marshall, type unmarshallOptions } from '@aws-sdk/util-dynamodb'
 import { OutboxError } from '../../errors.js'
 import { shownKey } from '../../util/field-name.js'
+import { addressText, type ItemAddress } from '../transact-item.js'
 import { type FailedRead, withReadPermissions } from './read-mistakes.js'
 import { REVISION } from './revision.js'
-import { addressText, type ItemAddress } from '../transact-item.js'
 
 /** Taken at import, so that a test's fake timers cannot make a read hang. */
 const nextTurn = setImmediate

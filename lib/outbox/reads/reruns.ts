@@ -11,9 +11,9 @@ import { isOutboxError, OutboxError } from '../../errors.js'
 import type { OutboxEvent } from '../../event/event-types.js'
 import { countCreatedEvents, findingsOf } from '../../event/validated-event.js'
 import { warnOnce } from '../../util/warn-once.js'
+import { addressText, type TransactItem, targets } from '../transact-item.js'
 import { isAsRead } from './read-guard.js'
 import type { Read } from './read-set.js'
-import { addressText, type TransactItem, targets } from '../transact-item.js'
 
 // A registered symbol, because a consumer's outbox can come from another copy of this package.
 const IS_USED_UP = Symbol.for('serverless-outbox.is-used-up')
