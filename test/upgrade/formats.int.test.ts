@@ -1,7 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { putDropRecord, readRecords } from '../../cli/commands/shared/events/drop-records.js'
-import { createConsumer, defineConsumer, Outbox } from '../../lib/index.js'
+import { createConsumer, defineConsumer, deliveryOf, Outbox } from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { masked, record } from './record-format.js'
 import {
@@ -16,6 +16,7 @@ import {
   ledger,
   MINUTE,
   mailer,
+  markedBatch,
   NOW,
   paid,
   recording,
@@ -209,6 +210,35 @@ describe.each([11, 12])('in format %i', (format) => {
       Promise.all(keys.map((Key) => tx.get({ Key }))),
     )
     expect(read).toEqual(keys.map((Key) => ({ ...Key, n: 1 })))
+  })
+})
+
+describe('in format 12, two days after the record of an unfinished effect,', () => {
+  const { rows, unfinished, marks, failedTry } = recording(12)
+
+  /** Returns `wasTried` for each run of the handler. */
+  async function runsWith(stored: Item | undefined, mark?: Record<string, string>): Promise<boolean[]> {
+    vi.setSystemTime(NOW + 2 * 1_440 * MINUTE)
+    const runs: boolean[] = []
+    const consumer = mailer(await tableWith(engine, [stored]), (event) => {
+      runs.push(deliveryOf(event).wasTried)
+    })
+    await consumer(markedBatch(rows, mark), context)
+    return runs
+  }
+
+  it('an event that has only waited runs as a first try', async () => {
+    expect(await runsWith(unfinished?.waited)).toEqual([false])
+  })
+
+  it('an event whose call was refused with a pause runs as a later try', async () => {
+    expect(await runsWith(unfinished?.paused)).toEqual([true])
+  })
+
+  it('a failed event runs only with a consent that it has not used', async () => {
+    expect(await runsWith(failedTry, marks?.sentAgain)).toEqual([])
+    expect(await runsWith(failedTry, marks?.included)).toEqual([true])
+    expect(await runsWith(unfinished?.included, marks?.included)).toEqual([])
   })
 })
 

@@ -5,6 +5,8 @@ import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
+import { sentAgainMark } from '../../lib/consumer/message/sent-again.js'
+import { NoTurn } from '../../lib/errors.js'
 import { Outbox } from '../../lib/index.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
@@ -22,6 +24,7 @@ import {
   ledger,
   MINUTE,
   mailer,
+  markedBatch,
   NOW,
   paid,
   type Recording,
@@ -51,6 +54,9 @@ export async function record(engine: Engine): Promise<Recording> {
     vi.setSystemTime(NOW + MINUTE)
     await ledger(inbox)(batchOf(await write(engine, [1])), context)
   }
+  const afterFailure = async (error: Error, batch = first): Promise<Item | undefined> =>
+    (await stored(engine, (inbox) => mailer(inbox, () => Promise.reject(error))(batch, context)))[0]
+  const marks = { sentAgain: sentAgainMark(undefined), included: sentAgainMark(NOW) }
   const outbox = { name: 'things', ...table }
   return {
     rows,
@@ -75,9 +81,13 @@ export async function record(engine: Engine): Promise<Recording> {
     ),
     unordered: await stored(engine, (inbox) => unordered(inbox)(first, context)),
     recovered: await recovered(await engine.table()),
-    failedTry: (
-      await stored(engine, (inbox) => mailer(inbox, () => Promise.reject(new Error('down')))(first, context))
-    )[0],
+    failedTry: await afterFailure(new Error('down')),
+    unfinished: {
+      waited: await afterFailure(new NoTurn('no turn', { freeAt: NOW + MINUTE })),
+      paused: await afterFailure(new NoTurn('paused', { askedSeconds: 60 })),
+      included: await afterFailure(new Error('down'), markedBatch(rows, marks.included)),
+    },
+    marks,
     scheduled: await commit(engine, [
       changed.create({ aggregateId: 'a', availableAt: new Date(NOW + MINUTE), data: { step: 0 } }),
     ]),

@@ -64,6 +64,10 @@ export interface Recording {
   readonly stopped?: readonly Item[]
   /** Since format 11: the row of an event that is due at `NOW + MINUTE`. */
   readonly scheduled?: readonly Item[]
+  /** Since format 12: an outside effect's record after a wait for a turn, after a pause, and after a try with consent. */
+  readonly unfinished?: Readonly<Record<'waited' | 'paused' | 'included', Item | undefined>>
+  /** Since format 12: the attributes of a message that a command has sent, without and with `--include-old`. */
+  readonly marks?: Readonly<Record<'sentAgain' | 'included', Record<string, string>>>
   /** Since format 9: the items of a rate limit's table. */
   readonly rateLimit?: Readonly<Record<string, Item>>
 }
@@ -141,6 +145,14 @@ export function batchOf(rows: readonly Item[], options?: Parameters<typeof sqsEv
     })),
     options,
   )
+}
+
+/** The first row's message, as a command sends it. */
+export function markedBatch(rows: readonly Item[], mark: Record<string, string> = {}) {
+  const messageAttributes = Object.fromEntries(
+    Object.entries(mark).map(([name, stringValue]) => [name, { dataType: 'String', stringValue }]),
+  )
+  return { Records: batchOf(rows.slice(0, 1)).Records.map((record) => ({ ...record, messageAttributes })) }
 }
 
 /** The table that a consumer's construct would give it, and its queue. */
