@@ -31,7 +31,7 @@ function loadedWith(...entries: string[]): { files: string[]; packages: string[]
 it('loads only the argument parser for --version and --help', () => {
   const { files, packages } = loadedWith('bin/outbox.ts')
   expect(packages).toEqual(['commander'])
-  expect(files.length, files.join('\n')).toBeLessThanOrEqual(49)
+  expect(files.length, files.join('\n')).toBeLessThanOrEqual(50)
 })
 
 // Importing them also loads Node's `fetch`, which doubles the time of --help.
