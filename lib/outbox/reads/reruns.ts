@@ -19,7 +19,7 @@ import type { Read } from './read-set.js'
 const IS_USED_UP = Symbol.for('serverless-outbox.is-used-up')
 const CACHE_FIX: string =
   "If a cache such as a DataLoader is in front of `tx.get`, create that cache inside the transaction's function. " +
-  'Otherwise read the item in each run'
+  'Otherwise read the item in each run, even if your own query no longer finds it'
 
 /** A read of a run whose commit has failed. */
 interface EarlierRead extends Read {
@@ -81,15 +81,16 @@ function assertNoCachedRead(earlierReads: readonly EarlierRead[], state: Run): v
 
 /**
  * A rerun can have two visible reasons to leave out a changed item. It has read that another item has changed. Or it no
- * longer writes the changed item, as when it picks another free seat.
+ * longer writes the changed item, and has read a new one, as when it picks another free seat.
  */
 function ignoresChange(earlierReads: readonly EarlierRead[], { reads, actions, hasChanges }: Run): boolean {
   const stale = earlierReads.filter(({ isStale }) => isStale)
-  if (!hasChanges || stale.every((read) => read.isWritten && !writes(actions, read))) return false
+  if (!hasChanges || stale.length === 0) return false
+  const hasGivenUp = stale.every((read) => read.isWritten && !writes(actions, read))
   const latest = new Map(earlierReads.map((read) => [addressText(read), read]))
   return !reads.some((read) => {
     const before = latest.get(addressText(read))
-    return before !== undefined && (before.isStale || !isAsRead(before, read.stored))
+    return before === undefined ? hasGivenUp : before.isStale || !isAsRead(before, read.stored)
   })
 }
 

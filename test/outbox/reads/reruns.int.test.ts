@@ -264,6 +264,21 @@ it('a batch runs again without the item of an event that another worker has hand
   expect([runs, await n('order of b')]).toEqual([[['a', 'b'], ['a'], ['b']], 1])
 })
 
+it('a rerun that takes its own change of a cached item for stored gets a conflict', async () => {
+  const shop = await setUp()
+  const paying = shop.run(async () => {
+    const order = await shop.load('a')
+    await shop.race({ a: 5 })
+    if (order.n > 0) {
+      order.n = 0
+      shop.put('a', order.n)
+    }
+    shop.put('receipt', 1)
+  })
+  await expect(paying).rejects.toMatchObject(STALE_CACHE)
+  expect([await shop.n('a'), await shop.n('receipt')]).toEqual([5, undefined])
+})
+
 describe('a correct program still commits its rerun, without a warning', () => {
   const sellWith = (load: (shop: Shop) => Promise<Item>) => async (shop: Shop) => {
     const { n } = await load(shop)
@@ -337,10 +352,11 @@ describe('a correct program still commits its rerun, without a warning', () => {
       { b: 15 },
     ],
     [
-      'its own query finds that the seat is taken now',
+      'its own query finds that the seat is taken now, and it reads the seat all the same',
       async (shop) => {
-        if (await shop.n('seat')) return shop.put('waiting', 1)
+        const isTaken = await shop.n('seat')
         await shop.get('seat')
+        if (isTaken) return shop.put('waiting', 1)
         await shop.race({ seat: 1 })
         shop.put('seat', 2)
       },
