@@ -52,10 +52,12 @@ function lacksPart(key: string): boolean {
   const list = key.startsWith('[') && parseJson(key)
   if (Array.isArray(list))
     return list.includes(null) || list.includes(MISSING_HEADER) || list[0] === '' || list.at(-1) === ''
-  // Beside another separator, a `#` is data, as in `#1001:refund`. Random keys contain `-_+/=`, so those separate nothing.
-  const separator = [':', '|'].find((sign) => key.includes(sign)) ?? '#'
-  const lacksEnd = key.endsWith(separator) || (key.startsWith(separator) && !LOCAL_ADDRESS.test(key))
-  return lacksEnd || MISSING_VALUE.test(key)
+  // Beside another separator, a single `#` is data, as in `#1001:refund`. Random keys contain `-_+/=`, so those separate nothing.
+  const separators =
+    /[:|]/.test(key) && key.indexOf('#') === key.lastIndexOf('#') ? [':', '|'] : [':', '|', '#']
+  const lacksEnd = (sign: string): boolean =>
+    key.endsWith(sign) || (key.startsWith(sign) && !LOCAL_ADDRESS.test(key))
+  return separators.some(lacksEnd) || MISSING_VALUE.test(key)
 }
 
 function incomplete(rule: string, advice = ''): OutboxError {

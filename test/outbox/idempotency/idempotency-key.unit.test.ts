@@ -106,6 +106,8 @@ describe('an idempotency key that is a string', () => {
     '#secret',
     '#secret:',
     'secret|',
+    'secret:ada|',
+    'secret#auth0|123#',
     '["secret",null]',
     '[null,"secret","1"]',
     '["secret","undefined"]',
