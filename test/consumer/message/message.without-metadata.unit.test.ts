@@ -98,3 +98,13 @@ it.each([{ shape: 'flat' }, {}])(
     expect(handled).toMatchObject([{ eventId: event.eventId, aggregateId: 'from-metadata', data }])
   },
 )
+
+it('an ordered consumer handles an event without metadata at once, because it cannot have a version', async () => {
+  const orders: unknown[] = []
+  const { deliver } = recordConsumer(
+    defineConsumer('Ledger', { events: [placed()], effects: 'transaction', order: 'fromFirst' }),
+    { Placed: (event, _tx) => void orders.push(event.order) },
+  )
+  await deliver(directEvent(data))
+  expect(orders).toEqual([undefined])
+})
