@@ -6,6 +6,7 @@ import { asPermanent, OutboxError } from '../../errors.js'
 import { CONTEXT_MAX_CHARACTERS, SECRET_NAME } from '../../event/check-input.js'
 import { type Cause, tenantsIn } from '../../event/context.js'
 import type { OutboxEvent } from '../../event/event-types.js'
+import { shownKey } from '../../util/field-name.js'
 
 type Context = Cause['context']
 
@@ -65,8 +66,9 @@ export function inheritedContext(event: OutboxEvent, cause: Cause, inheritance: 
   )
   if (changed !== undefined && tenants.length === 0)
     throw refuse(
-      `changes \`context.${changed}\`, so the handled event's other fields may belong to another customer. ` +
-        `To keep them, pass \`context: { ...event.context, ${changed}: … }\` to \`create\`. To replace them, pass each one`,
+      `changes \`context.${changed}\`, so the fields that it would inherit may belong to another customer. ` +
+        `Pass ${inherited.map(([key]) => `\`${shownKey(key)}\``).join(' and ')} to \`create\` too: ` +
+        'from `event.context` for the same customer, or with new values for another one',
       `context.${changed}`,
     )
   return Object.fromEntries(inherited)

@@ -166,7 +166,7 @@ describe('an event that changes a field of a context without a tenant', () => {
       code: 'INVALID_EVENT',
       details: { path: expect.stringMatching(/\.context\.orgId$/) },
     })
-    expect(error.message).toContain('`context: { ...event.context, orgId: … }`')
+    expect(error.message).toContain('Pass `user` to `create` too')
     expect(error.message).not.toMatch(/buyer|seller|ada/)
     expect(deadLetters).toEqual([{ eventId: ambiguous.eventId, reason: 'INVALID_EVENT' }])
     expect(retries).toEqual([])
