@@ -26,7 +26,7 @@ export function readAvailableAt(type: string, { availableAt }: EventInput<unknow
       'be in the years 2000 to 9999',
       undefined,
       type,
-      `a time in the year ${new Date(time).getUTCFullYear()}. \`new Date\` takes milliseconds, as in \`new Date(seconds * 1000)\`. For no delay, pass \`undefined\``,
+      `a time in the year ${new Date(time).getUTCFullYear()}. Check that seconds and milliseconds are not mixed up: \`new Date\` takes milliseconds. For no delay, pass \`undefined\``,
     )
   return new Date(time)
 }

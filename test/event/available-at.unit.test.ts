@@ -40,7 +40,7 @@ it.each([
     code: 'INVALID_EVENT',
     details: { path: 'availableAt' },
     message: expect.stringContaining(
-      `2000 to 9999, got a time in the year ${year}. \`new Date\` takes milliseconds`,
+      `2000 to 9999, got a time in the year ${year}. Check that seconds and milliseconds`,
     ),
   })
 })
