@@ -43,10 +43,12 @@ describe.each<[string, Write, string]>([
     ['seconds as text', String(SECONDS)],
     ['an ISO time', new Date(MILLISECONDS).toISOString()],
     ['a duration', 3600],
+    ['a Date', new Date(MILLISECONDS)],
   ])('is refused if it is %s', async (_, expiry) => {
     const { outbox, writes } = recordOutbox()
     await expect(outbox.transact((tx) => write(tx, expiry))).rejects.toMatchObject({
       ...REFUSED,
+      message: expect.stringContaining('seconds since 1970'),
       details: { path: `actions[0].${path}`, action: 0 },
     })
     expect(writes).toEqual([])
