@@ -122,7 +122,7 @@ function assertNoLostEvent(
 function hintAtLostEvents(): void {
   warnOnce(
     'HINT_ATTEMPT_WITHOUT_EVENTS',
-    'With `attempts`, a callback ran again and added writes but no events, although an earlier run had some. If an ' +
+    'With `attempts` or `save`, a callback ran again and added writes but no events, although an earlier run had some. If an ' +
       'object hands out its events only once, as with `pullEvents()`, they are lost. Load and change it inside the ' +
       'callback, or take its events before you call `transact`. If the callback read new data and rightly decided ' +
       'on no event, ignore this, or run Node with `--disable-warning=HINT_ATTEMPT_WITHOUT_EVENTS`',

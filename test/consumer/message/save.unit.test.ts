@@ -194,3 +194,28 @@ describe("a handler's own `transact`", () => {
     expect(events).toHaveLength(1)
   })
 })
+
+it.each([
+  [
+    'passes its work to `turn`',
+    () => withTurns((_event, save) => void save(putReceipt)),
+    'take `(event, turn, save)`',
+  ],
+  [
+    'calls `transact` in its work',
+    (outbox) => (_event, save) => save(() => outbox.transact(putReceipt)),
+    'such as that of `save`',
+  ],
+  [
+    'saves a value that cannot be stored',
+    () => (_event, save) => save((tx) => tx.put({ Item: { ...Key, at: new Date() } })),
+    'Convert it',
+  ],
+])(
+  'makes a dead letter at once if a handler %s, so that its call does not repeat',
+  async (_, handlerOf, fix) => {
+    const { deliver, writes, deadLetters, retries } = record(handlerOf)
+    await expect(deliver(payment('a'))).rejects.toThrow(fix)
+    expect([writes, retries, deadLetters.length]).toEqual([[], [], 1])
+  },
+)
