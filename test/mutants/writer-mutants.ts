@@ -155,7 +155,7 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
     file: 'lib/outbox/reads/revision.ts',
     text: ' && !isOutboxItem(Put.Item)',
     instead: '',
-    killedBy: 'test/outbox/reads/revision.int.test.ts',
+    killedBy: 'test/upgrade/formats.int.test.ts',
   },
   {
     without: 'refusing an idempotency key with a missing part',

@@ -111,6 +111,14 @@ describe('`wasTried`', () => {
     expect(app.wereTried()).toEqual([false, true, false])
   })
 
+  it("is true for a duplicate's first delivery after a pause", async () => {
+    const app = await setUp({ isLimited: true })
+    app.handler.act = askForPause
+    await app.deliverNew()
+    await app.deliverNew(HOUR)
+    expect(app.wereTried()).toEqual([false, true])
+  })
+
   it('stays true while a message waits for its turn, if this inbox has not seen its first delivery', async () => {
     const app = await setUp({ isLimited: true })
     app.handler.act = askForPause

@@ -119,7 +119,7 @@ describe('an invocation', () => {
       outsideEffects: {
         async handle(_, run) {
           await delay(9_500)
-          await run()
+          await run({ wasTried: false, secondsSinceFirstTry: 0 })
           return { kind: 'handled' }
         },
       },
