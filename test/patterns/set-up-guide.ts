@@ -64,7 +64,7 @@ function withShorterRetries(outbox: TransactionalOutbox): object {
 
 function assumedCode(providerUrl: string): string {
   return `
-    import { createConsumer, defineConsumer, Outbox } from 'serverless-outbox'
+    import { createConsumer, defineConsumer, deliveryOf, Outbox } from 'serverless-outbox'
     import { ${Object.keys(EVENTS)} } from '../docs/guide-shop-events.js'
 
     async function sendReceipt(reference, { idempotencyKey }) {
