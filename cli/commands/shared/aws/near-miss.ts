@@ -8,8 +8,9 @@
 // because "the same value with another type" would give the event's value away.
 
 import { FLAT_FIELD, metadataIn } from '../../../../lib/event/detail.js'
+import { allowsAbsence, expandAlternatives } from '../../../../lib/pattern/alternatives.js'
 import { parseJson } from '../../../../lib/util/json.js'
-import { allowsAbsence, expandAlternatives, type MatchedEvent, matchPatterns } from './pattern-match.js'
+import { type MatchedEvent, matchPatterns } from './pattern-match.js'
 import { differsOnlyInPlurals, hasSameWords, isSpeltAlike } from './similar-spelling.js'
 
 export interface ListeningRule {

@@ -7,8 +7,16 @@
 // A pattern is compiled into alternatives, one for each combination of its `$or` branches. An event matches the pattern
 // if it matches every field of some alternative.
 
+import { allowsAbsence, type Condition, expandAlternatives } from '../../../../lib/pattern/alternatives.js'
+import {
+  entryTest,
+  every,
+  type Match,
+  some,
+  type Test,
+  UNDECIDED,
+} from '../../../../lib/pattern/operators.js'
 import { isPlainObject } from '../../../../lib/util/json.js'
-import { entryTest, every, type Match, some, type Test, UNDECIDED } from './pattern-operators.js'
 
 export type { Match }
 
@@ -17,12 +25,6 @@ export interface MatchedEvent {
   readonly source?: string
   readonly type?: string
   readonly detail?: unknown
-}
-
-/** The list that a pattern has for one field. */
-interface Condition {
-  readonly path: readonly string[]
-  readonly entries: unknown
 }
 
 interface CompiledField {
@@ -123,20 +125,6 @@ function acceptsEveryLiveEvent({ name, test }: CompiledField): boolean {
   return REPLAY_MARKS.includes(name) && test(undefined) === 'yes'
 }
 
-/** Multiplies out each `$or`. EventBridge treats the name `a.b` like `b` inside `a`, in patterns and in events. */
-export function expandAlternatives(pattern: unknown, path: readonly string[]): Condition[][] {
-  if (!isPlainObject(pattern)) return [[{ path, entries: pattern }]]
-  let alternatives: Condition[][] = [[]]
-  for (const [name, subpattern] of Object.entries(pattern)) {
-    const choices =
-      name === '$or' && Array.isArray(subpattern)
-        ? subpattern.flatMap((branch) => expandAlternatives(branch, path))
-        : expandAlternatives(subpattern, [...path, ...name.split('.')])
-    alternatives = alternatives.flatMap((earlier) => choices.map((choice) => [...earlier, ...choice]))
-  }
-  return alternatives
-}
-
 function compileFields(conditions: readonly Condition[]): CompiledField[] {
   const byField = Map.groupBy(conditions, ({ path }) => path[0] ?? '')
   return [...byField].map(([name, onField]) => ({ name, test: compileField(onField) }))
@@ -166,8 +154,4 @@ function compileList(entries: unknown): Test {
     ifAbsent: allowsAbsence(entries) ? 'yes' : 'no',
   }
   return (value) => matchList(list, value)
-}
-
-export function allowsAbsence(entries: unknown): boolean {
-  return Array.isArray(entries) && entries.some((entry) => isPlainObject(entry) && entry['exists'] === false)
 }

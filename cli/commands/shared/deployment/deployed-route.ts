@@ -5,9 +5,9 @@
 // A character outside ASCII may be recorded as `?`, and the live pattern shows that character too.
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
+import { UNTYPED } from '../../../../lib/pattern/operators.js'
 import { isPlainObject, parseJson } from '../../../../lib/util/json.js'
 import { busName } from '../aws/outbox-buses.js'
-import { UNTYPED } from '../aws/pattern-operators.js'
 
 export const RULE = 'AWS::Events::Rule'
 export const SUBSCRIBER = 'AWS::EventsV2::Subscriber'

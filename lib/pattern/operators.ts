@@ -2,8 +2,8 @@
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-create-pattern-operators.html
 
 import { BlockList, isIP } from 'node:net'
-import { chunk } from '../../../../lib/util/collections.js'
-import { isPlainObject } from '../../../../lib/util/json.js'
+import { chunk } from '../util/collections.js'
+import { isPlainObject } from '../util/json.js'
 
 /** It is `maybe` where EventBridge's answer is not certain, because a wrong guess would mislead. */
 export type Match = 'yes' | 'no' | 'maybe'
