@@ -1,48 +1,48 @@
 // EventBridge drops an event that does not match a filter, and nothing reports that. So synth compares it with the schemas.
 
-import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
-import { Token } from 'aws-cdk-lib'
+import { Stack } from 'aws-cdk-lib'
 import type { IConstruct } from 'constructs'
 import { isPlainObject } from '../../util/json.js'
-import { member } from '../synth/final-values.js'
-import { addWarnings } from '../synth/validation.js'
+import { isIntrinsic, member } from '../synth/final-values.js'
+import type { Finding, Warning } from '../synth/validation.js'
+import { jsonSchemaOf } from './event-schemas.js'
+import { whyNoMatch } from './impossible-filter.js'
 import type { ListedEvent, Selection } from './rule.js'
 
-/** Warns of each event that `filter.data` may miss. A consumer's schema can have only some of the writer's fields. */
-export function reportDataFilter(consumer: IConstruct, { listedEvents, filter }: Selection): void {
-  if (filter?.data === undefined) return
-  for (const event of listedEvents) {
-    const { type, upcast } = event
-    if (upcast !== undefined) {
-      addWarnings(consumer, [
-        {
-          id: 'filterBeforeUpcast',
-          text: `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, and acknowledge this warning. Or let the handler decide.`,
-        },
-      ])
-      continue
-    }
-    const schema = publishedSchema(event)
-    const field = missingField(filter.data, (path) => lacks(schema, path), [])
-    if (field === undefined) continue
-    const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have. Unless the writer publishes it, this consumer never gets that event. Correct the name, add the field to the schema, or use \`$or\` if only other events have it.`
-    addWarnings(consumer, [{ id: 'unknownFilterField', text }])
-  }
+/** An error if the schemas prove that `filter.data` matches no event. Otherwise a warning for each event that it may miss. */
+export function checkDataFilter(consumer: IConstruct, selection: Selection): Finding[] {
+  const { listedEvents, eventTypes, filter } = selection
+  if (filter?.data === undefined) return []
+  // The helpers of the CDK's `Match` return tokens.
+  const data: unknown = Stack.of(consumer).resolve(filter.data)
+  const reasons = listedEvents.map((event) => whyNoMatch(data, event))
+  const takesOtherTypes = eventTypes === undefined
+  if (takesOtherTypes || reasons.includes(undefined))
+    return listedEvents.flatMap((event) => eventWarnings(data, event))
+  return [
+    `Expected \`filter\` to match at least one of the consumer's events, but it would get none. ${reasons.join(' ')} ` +
+      'Correct the filter. If the writer does publish such data, correct the schema.',
+  ]
+}
+
+/** A field that the schema lacks is only a warning, because a consumer's schema can have just some of the writer's fields. */
+function eventWarnings(filter: unknown, { type, upcast, schema, transforms }: ListedEvent): Warning[] {
+  if (upcast !== undefined)
+    return [
+      {
+        id: 'filterBeforeUpcast',
+        text: `\`filter.data\` sees \`${type}\` as it was published, before \`upcast\`. A version that it does not match never arrives. Match each version's fields with \`$or\`, and acknowledge this warning. Or let the handler decide.`,
+      },
+    ]
+  if (transforms === 'consumer') return []
+  const published = jsonSchemaOf(schema, 'output')
+  const field = missingField(filter, (path) => lacks(published, path), [])
+  if (field === undefined) return []
+  const text = `\`filter.data.${field}\` names a field that the schema of \`${type}\` does not have. Unless the writer publishes it, this consumer never gets that event. Correct the name, add the field to the schema, or use \`$or\` if only other events have it.`
+  return [{ id: 'unknownFilterField', text }]
 }
 
 type FieldTest = (path: readonly string[]) => boolean
-
-/** The JSON Schema, if the schema's library can tell. Its output goes on the bus. https://standardschema.dev/json-schema */
-function publishedSchema({ schema, transforms }: ListedEvent): unknown {
-  if (transforms === 'consumer') return undefined
-  try {
-    const { jsonSchema } = (schema as unknown as StandardJSONSchemaV1)['~standard']
-    // With this option, zod describes the result of a transform as any value, instead of throwing.
-    return jsonSchema.output({ target: 'draft-2020-12', libraryOptions: { unrepresentable: 'any' } })
-  } catch {
-    return undefined
-  }
-}
 
 /** The path of a field that the filter needs, and that the data cannot have. */
 function missingField(filter: unknown, isMissing: FieldTest, path: readonly string[]): string | undefined {
@@ -50,9 +50,9 @@ function missingField(filter: unknown, isMissing: FieldTest, path: readonly stri
     const isNeeded = !filter.some((value) => member(value, 'exists') === false)
     return isNeeded && isMissing(path) ? path.join('.') : undefined
   }
+  if (isIntrinsic(filter)) return isMissing(path) ? path.join('.') : undefined
   if (!isPlainObject(filter)) return undefined
   return Object.entries(filter)
-    .filter(([name]) => !Token.isUnresolved(name))
     .map(([name, inner]) => {
       if (name !== '$or' || !Array.isArray(inner))
         return missingField(inner, isMissing, [...path, ...name.split('.')])

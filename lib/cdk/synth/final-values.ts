@@ -27,8 +27,13 @@ export function isDecidedAtDeployment(value: unknown): boolean {
   return isIntrinsic(value) || (isObject(value) && Object.values(value).some(isDecidedAtDeployment))
 }
 
-function isIntrinsic(value: unknown): boolean {
-  return isObject(value) && Object.keys(value).some((key) => key === 'Ref' || key.startsWith('Fn::'))
+/** Whether a resolved value is a `Ref` or a function of CloudFormation. */
+export function isIntrinsic(value: unknown): boolean {
+  return isObject(value) && Object.keys(value).some(isIntrinsicName)
+}
+
+export function isIntrinsicName(key: string): boolean {
+  return key === 'Ref' || key.startsWith('Fn::')
 }
 
 /** `undefined` if the property is not set, or if only the deployment knows it. */

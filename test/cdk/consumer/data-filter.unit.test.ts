@@ -1,3 +1,4 @@
+import { Match } from 'aws-cdk-lib/aws-events'
 import { describe, expect, it } from 'vitest'
 import * as z from 'zod'
 import { defineConsumer, defineEvent } from '../../../lib/index.js'
@@ -5,8 +6,8 @@ import { handlerFunction, setUpConsumerStack } from '../../support/cdk/consumer-
 
 const schema = z.object({
   total: z.object({ currency: z.string() }).nullable(),
-  lines: z.array(z.strictObject({ sku: z.string() })),
-  by: z.union([z.strictObject({ card: z.string() }), z.strictObject({ iban: z.string() })]),
+  lines: z.array(z.object({ sku: z.string() })),
+  by: z.union([z.object({ card: z.string() }), z.object({ iban: z.string() })]),
   labels: z.record(z.string(), z.string()),
   extra: z.looseObject({}),
   item: z.string(),
@@ -22,6 +23,7 @@ function findings(data: object, events: readonly object[] = [paid]): string[] {
   const props = { handler: handlerFunction(stack, id), filter: { data } }
   const definition = defineConsumer(id, { events: events as [typeof paid], effects: 'repeatable' })
   const consumer = outbox.addConsumer(definition, props as never)
+  expect(consumer.node.validate()).toEqual([])
   return consumer.node.metadata
     .filter(({ type }) => /warning|info/.test(type))
     .map(({ type, data }) => `${type} ${data}`)
@@ -36,7 +38,6 @@ describe("a consumer's `filter.data`", () => {
     ['lnies.sku', { lnies: { sku: ['a'] } }],
     ['total.curency', { total: { curency: ['EUR'] } }],
     ['total.curency', { 'total.curency': ['EUR'] }],
-    ['total.currency.code', { total: { currency: { code: ['EUR'] } } }],
     ['lines.id', { lines: { id: [{ exists: true }] } }],
     ['by.cash', { by: { $or: [{ cash: [1] }, { cheque: [1] }] } }],
   ])('gets a warning for %s, which the schema lacks', (path, data) => {
@@ -46,6 +47,11 @@ describe("a consumer's `filter.data`", () => {
   it('gets a warning for the one event type that cannot match', () => {
     const lost = { ...paid, type: 'Lost', schema: z.strictObject({}) }
     expect(findings({ lines: { sku: ['a'] } }, [paid, lost])).toEqual([lacks('lines.sku', 'Lost')])
+  })
+
+  it('gets a warning for a field inside a string, if another event can match', () => {
+    const open = { ...paid, type: 'Open', schema: z.looseObject({}) }
+    expect(findings({ item: { code: ['a'] } }, [paid, open])).toEqual([lacks('item.code')])
   })
 
   it.each(['currency', 'total.amount', 'time'])(
@@ -65,6 +71,7 @@ describe("a consumer's `filter.data`", () => {
       converted: { text: ['a'] },
       a: { b: ['a'] },
       absent: ['a', { exists: false }],
+      gone: Match.doesNotExist(),
       $or: [{ ofAnotherEvent: [1] }, { total: [null] }],
     }
     expect(findings(data)).toEqual([])
