@@ -116,7 +116,7 @@ describe('the payment and subscription recipes', () => {
   }
 
   // Both recipes use the same charger, so they share one backlog.
-  it('charge each customer of a long backlog once, and keep to the rate when they also search after an hour', async () => {
+  it('charge each customer of a long backlog once, and keep to the rate, without a search', async () => {
     const limit = limitProvider('charges')
     const ids = makeIds('backlog', BACKLOG)
     const subscribers = ids.filter((_, index) => index % 2 === 0)
@@ -131,7 +131,7 @@ describe('the payment and subscription recipes', () => {
 
     expect({ ...(await drain('Payments')), refused: limit.refused }).toEqual({ ...DRAINED, refused: 0 })
     await expectPaidOnce('backlog', ids)
-    expect(limit.accepted.length, 'charges and searches').toBeGreaterThan(BACKLOG)
+    expect(limit.accepted.length, 'charges and searches').toBe(BACKLOG)
     const plans = (await weekend.items('SUBSCRIPTION#backlog', SUBSCRIPTIONS)).filter(
       ({ sk }) => sk === 'PLAN',
     )
