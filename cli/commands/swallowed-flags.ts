@@ -10,14 +10,18 @@ const READ_ONLY_FLAGS: readonly (string | undefined)[] = ['--dry-run', '--check'
 /** People also set these for npm itself. Without them, a command does less, and never more. */
 const NPM_OWN: readonly string[] = ['yes', 'force', 'all', 'json']
 
-/** npm takes these flags as abbreviations of its own settings. */
-const EXPANDED: Readonly<Record<string, string>> = { to: 'token-description' }
+/** npm takes `--to` for an abbreviation of its own setting, and does not refuse `--dryrun` or `--dryRun`. */
+const OTHER_NAME: Readonly<Record<string, string>> = { to: 'token-description', 'dry-run': 'dryrun' }
 
 /** Makes it a usage error if npm has kept a flag of a command that changes something. */
-export function refuseSwallowedFlags(command: Command): void {
+export function refuseSwallowedFlags(command: Command, args: readonly string[]): void {
   if (!command.options.some(({ long }) => READ_ONLY_FLAGS.includes(long))) return
+  // A script can pass a flag on, as with `--stack "$npm_config_stack"`. But it can also have that flag with another value.
+  const isPassedOn = (option: Option, value: string): boolean =>
+    command.getOptionValueSource(option.attributeName()) === 'cli' &&
+    (value === 'true' || args.includes(value) || args.includes(`${option.long}=${value}`))
   const swallowed = command.options
-    .filter((option) => isKeptByNpm(option) && command.getOptionValueSource(option.attributeName()) !== 'cli')
+    .filter((option) => valuesKeptByNpm(option).some((value) => !isPassedOn(option, value)))
     .map(({ long }) => long)
   if (swallowed.length === 0) return
   command.error(
@@ -27,9 +31,11 @@ export function refuseSwallowedFlags(command: Command): void {
   )
 }
 
-function isKeptByNpm(option: Option): boolean {
+function valuesKeptByNpm(option: Option): string[] {
   const name = option.name()
-  if (NPM_OWN.includes(name)) return false
+  if (NPM_OWN.includes(name)) return []
   // npm writes `false` as an empty text.
-  return [name, EXPANDED[name] ?? name].some((key) => process.env[`npm_config_${key.replaceAll('-', '_')}`])
+  return [name, OTHER_NAME[name] ?? name].flatMap(
+    (key) => process.env[`npm_config_${key.replaceAll('-', '_')}`] || [],
+  )
 }

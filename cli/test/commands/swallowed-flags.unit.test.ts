@@ -37,8 +37,15 @@ it.each([
   })
 })
 
-it('a stack from OUTBOX_STACK does not stand in for the one that npm has kept', async () => {
+it('a mistyped dry run is no real one', async () => {
+  afterNpmHasKept('--dryRun')
+  expect(await starts('pause')).toBe(false)
+})
+
+it('a stack from the script or from OUTBOX_STACK does not stand in for the one that npm has kept', async () => {
   afterNpmHasKept('--stack=Staging')
+  expect(await starts('pause', '--stack', 'Production')).toBe(false)
+  expect(await starts('pause', '--stack=Staging')).toBe(true)
   vi.stubEnv('OUTBOX_STACK', 'Production')
   expect(await starts('pause')).toBe(false)
 })
