@@ -207,6 +207,11 @@ it.each([
     'such as that of `save`',
   ],
   [
+    'writes one item twice',
+    () => (_event, save) => save((tx) => [1, 2].forEach(() => void putReceipt(tx))),
+    'Merge them',
+  ],
+  [
     'saves a value that cannot be stored',
     () => (_event, save) => save((tx) => tx.put({ Item: { ...Key, at: new Date() } })),
     'Convert it',
