@@ -177,7 +177,7 @@ it('a repair ten days after the bug reaches the archived events that were schedu
 })
 
 // This continues the test above, whose three events are older than the consumer.
-it('a second replay warns once the inbox has forgotten the first one, and sends its events again', async () => {
+it('a second replay leaves out what the inbox has forgotten of the first one, unless it has --include-old', async () => {
   const warning = 'its inbox has forgotten what a replay sent it before '
   const soon = await replayToRepair('365d')
   expect(JSON.parse(soon.out)).toMatchObject({ sent: 0, leftOut: { handled: 3 } })
@@ -185,6 +185,7 @@ it('a second replay warns once the inbox has forgotten the first one, and sends 
 
   await cloud.clock.skip('38d')
   const late = await replayToRepair('365d')
-  expect(JSON.parse(late.out)).toMatchObject({ sent: 3 })
+  expect(JSON.parse(late.out)).toMatchObject({ sent: 0, leftOut: { maybeHandled: 3 } })
   expect(late.error).toContain(warning)
+  expect(JSON.parse((await replayToRepair('365d --include-old')).out)).toMatchObject({ sent: 3 })
 })

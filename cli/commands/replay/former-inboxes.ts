@@ -6,7 +6,7 @@ import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import { repeatsFor } from '../shared/outcomes/repeats.js'
-import type { Candidate } from './left-out.js'
+import type { Candidate } from './candidate.js'
 
 /** Returns the events that a former inbox has recorded, or may have. @throws the SDK's error */
 export type FindFormerlyHandled = (events: readonly Candidate[]) => Promise<Candidate[]>

@@ -3,8 +3,8 @@
 // An event is left out if the inbox has a record of it, or an operator dropped or skipped it. A missing record is not
 // always proof that the event is new: the record may have expired, or be in a former inbox. In those cases the event
 // is left out too, with a warning, because an operator can send it later but cannot undo a repeated effect.
+// `--include-old` sends those whose record may only have expired.
 
-import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import type { Position } from '../../../lib/consumer/message/order.js'
 import type { LeftOut, LeftOutReason } from '../../replay/replay-plan.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
@@ -17,14 +17,11 @@ import {
 import type { SkipRecord } from '../shared/events/drop-records.js'
 import { comparePlaces } from '../shared/events/places.js'
 import type { InboxRecord } from '../shared/outcomes/evidence.js'
-import { checkSkips, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
+import { checkSkips, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
+import type { Candidate } from './candidate.js'
+import { type EarlierReplay, mayHaveDelivered } from './earlier-replays.js'
 
-/** An event that today's subscription does not exclude. */
-export interface Candidate extends EventFacts, Aggregate {
-  readonly publishedAt: number
-}
-
-/** What is known about one event and the consumer that would get it. */
+/** What is known about an event that today's subscription does not exclude, and the consumer that would get it. */
 export interface CandidateFacts {
   readonly event: Candidate
   readonly subscription: Subscription
@@ -35,6 +32,8 @@ export interface CandidateFacts {
   readonly isDropped: boolean
   /** This consumer's skips of the event's aggregate. */
   readonly skips: readonly SkipRecord[]
+  readonly earlierReplays: readonly EarlierReplay[]
+  readonly includeOld?: boolean
   readonly now: number
 }
 
@@ -51,25 +50,48 @@ export function whyLeftOut(facts: CandidateFacts): LeftOutReason | undefined {
   const isConsumerPastEvent = position && event.position && comparePlaces(position, event.position) >= 0
   // An ordered consumer also needs events that have no handler. Those move its position, but leave no record.
   if (expectation.kind === 'no-handler') return isConsumerPastEvent ? 'handled' : undefined
-  // An event from before the subscription has no record that could have expired.
-  if (expectation.kind === 'earlier' || consumer.inbox === undefined) return undefined
-  return mayHaveBeenHandled(facts) ? 'maybeHandled' : undefined
+  if (consumer.inbox === undefined) return undefined
+
+  const limit = whyInboxIsInconclusive(facts)
+  const forgottenUntil = facts.now - consumer.inbox.ttlSeconds * 1_000
+  const replays = facts.earlierReplays.filter((replay) => mayHaveDelivered(replay, subscription, event))
+  const deliveries: Delivery[] = [
+    // An event from before the subscription can only have come by a replay.
+    ...(expectation.kind === 'earlier'
+      ? []
+      : [{ at: event.publishedAt, isExpired: limit === 'inboxExpired' }]),
+    ...replays.map(({ from }) => ({ at: from, isExpired: from <= forgottenUntil })),
+  ]
+  const isBare = limit === 'bareEvent'
+  return deliveries.some((one) => mayHaveBeenHandled(facts, one, isBare)) ? 'maybeHandled' : undefined
+}
+
+/** A time at which the event may have reached the consumer. */
+interface Delivery {
+  readonly at: number
+  /** A record from that time may be gone. */
+  readonly isExpired: boolean
 }
 
 /**
- * Whether the consumer may have handled an event that today's inbox has no record of. A former inbox does not count
+ * Whether the consumer may have handled a delivery that today's inbox has no record of. A former inbox does not count
  * with `effects: 'transaction'`, because a new name or table is how you rebuild a view.
+ *
+ * @param isBare the event has no metadata, so the inbox knows each delivery by another ID
  */
-function mayHaveBeenHandled(facts: CandidateFacts): boolean {
-  const { subscription, event, consumer } = facts
+function mayHaveBeenHandled(
+  { subscription, consumer, includeOld }: CandidateFacts,
+  { at, isExpired }: Delivery,
+  isBare: boolean,
+): boolean {
   const [today] = subscription.periods
-  // One entry for each period, from today's back to the one in which the event was published.
-  const usedFormerInbox = periodsSince(subscription, event.publishedAt)
+  // One entry for each period, from today's back to the one of the delivery.
+  const usedFormerInbox = periodsSince(subscription, at)
     .filter(({ name }) => name !== undefined)
     .map(({ name, inboxTable }) => name !== today?.name || inboxTable !== today?.inboxTable)
   if (consumer.effects !== 'transaction' && usedFormerInbox.includes(true)) return true
   const wentToTodaysInbox = !usedFormerInbox.at(-1)
-  return wentToTodaysInbox && whyInboxIsInconclusive(facts) !== undefined
+  return wentToTodaysInbox && (isBare || (isExpired && !includeOld))
 }
 
 const REASON_LABELS: Readonly<Record<LeftOutReason, string>> = {

@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type CandidateFacts, whyLeftOut } from '../../../commands/replay/left-out.js'
 
 const DAY = 86_400_000
@@ -28,6 +28,7 @@ function classify({
         },
         data: { n: 9e9 },
       },
+      replayed: { eventType: 'Placed' },
       ...event,
     },
     subscription: {
@@ -42,6 +43,7 @@ function classify({
     record: { kind: 'absent' },
     isDropped: false,
     skips: [],
+    earlierReplays: [],
     now: NOW,
     ...rest,
   } as CandidateFacts)
@@ -84,6 +86,55 @@ it.each<[string, Parameters<typeof classify>[0]]>([
   ['whose outside effect began', { record: { kind: 'started', until: 0 } }],
 ])('does not risk repeating an event %s', (_, facts) => {
   expect(classify(facts)).toBe('maybeHandled')
+})
+
+describe('an event from before the consumer, after a replay', () => {
+  const event = { publishedAt: DAY }
+  const replayOn = (day: number, more = {}) => ({
+    event,
+    earlierReplays: [{ from: day * DAY, to: day * DAY, filters: {}, ...more }],
+  })
+  const since50 = (before: object) => ({
+    periods: [
+      { ...period, from: 50 * DAY },
+      { ...period, ...before },
+    ],
+  })
+  const otherType = since50({ patterns: [{ 'detail-type': ['Paid'] }] })
+  const outside = { inbox: { ttlSeconds: 35 * 86_400 }, effects: 'outside' }
+
+  it.each<[string, Parameters<typeof classify>[0]]>([
+    ['that its inbox has forgotten', replayOn(20)],
+    [
+      'that bypassed its former patterns',
+      { ...replayOn(20, { bypassesPatterns: true }), subscription: otherType },
+    ],
+    ['of yesterday, if it has no metadata', { ...replayOn(99), event: { ...event, detail: {} } }],
+    ["to an outside effect's former name", { ...replayOn(99), subscription: renamed, consumer: outside }],
+  ])('is left out: %s', (_, facts) => {
+    expect(classify(facts)).toBe('maybeHandled')
+  })
+
+  it.each<[string, Parameters<typeof classify>[0]]>([
+    ['that its inbox would remember', replayOn(70)],
+    ['that its inbox has forgotten, with --include-old', { ...replayOn(20), includeOld: true }],
+    ['of other events', replayOn(20, { filters: { eventTypes: ['Paid'] } })],
+    ['from before the consumer', replayOn(5)],
+    ['from before it subscribed to the type', { ...replayOn(20), subscription: otherType }],
+    [
+      'from before its handler',
+      { ...replayOn(20, { bypassesPatterns: true }), subscription: since50({ handles: () => false }) },
+    ],
+    ["to a view's former name", { ...replayOn(20), subscription: renamed }],
+  ])('is sent: %s', (_, facts) => {
+    expect(classify(facts)).toBeUndefined()
+  })
+})
+
+it('--include-old sends an event whose record may have expired, but none that is in doubt for another reason', () => {
+  expect(classify({ event: old, includeOld: true })).toBeUndefined()
+  expect(classify({ event: { ...old, detail: {} }, includeOld: true })).toBe('maybeHandled')
+  expect(classify({ event: old, isDropped: true, includeOld: true })).toBe('dropped')
 })
 
 it('does not guess what a filter does', () => {

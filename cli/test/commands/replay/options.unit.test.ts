@@ -39,10 +39,7 @@ it.each<[ReplayOptions, string | undefined]>([
   [{ resume: 'r', yes: true, rate: 5, json: true }, undefined],
   [{ history: true }, undefined],
   [{ resume: 'r', includeOld: true }, undefined],
-  [
-    { since: SINCE, to: 'Mail', subscribed: true, includeOld: true },
-    '--include-old cannot be combined with --subscribed, which never sends what an inbox may have forgotten',
-  ],
+  [{ since: SINCE, to: 'Mail', subscribed: true, includeOld: true }, undefined],
   [{ from: 'event-bridge', since: SINCE, archive: 'all', dryRun: true }, undefined],
   [
     {},

@@ -72,6 +72,7 @@ function mailRecipient(nameInStackEvents: string | undefined): Recipient {
       bucket: 'kept',
       giveUpSeconds: 86_400,
     },
+    earlierReplays: [],
     warnings: [],
   }
 }
