@@ -37,6 +37,14 @@ export function matchesFilters(event: ReplayedEvent, filters: ReplayFilters): bo
   )
 }
 
+/** Whether the replay would have selected an undelivered row. An invalid row counts, because nothing rules it out. */
+export function selectsUnpublished(
+  { event }: { readonly event?: ReplayedEvent },
+  filters: ReplayFilters,
+): boolean {
+  return event === undefined || matchesFilters(event, filters)
+}
+
 function hasContext(detail: string, wanted: Readonly<Record<string, string>>): boolean {
   const context = member(member(standardDetail(JSON.parse(detail)), 'metadata'), 'context')
   return Object.entries(wanted).every(([key, value]) => member(context, key) === value)

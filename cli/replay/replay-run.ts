@@ -3,7 +3,7 @@ import type { SendError } from '../../lib/destination/event-destination.js'
 import { sanitise } from '../../lib/errors.js'
 import type { Clock } from '../../lib/util/clock.js'
 import { guardAdvice } from '../commands/errors.js'
-import { matchesFilters, type ReplayFilters } from './filters.js'
+import { matchesFilters, type ReplayFilters, selectsUnpublished } from './filters.js'
 import { ProgressTracker, STREAK_LIMIT } from './progress-tracker.js'
 import { replayCall, type SendOutcome } from './replay-call.js'
 import {
@@ -126,7 +126,8 @@ export class ReplayRun {
     if (item.kind === 'event' && !(await this.#handleEvent(item))) return false
     if (item.kind === 'malformed' && !(await this.#handleMalformed(item))) return false
     if (item.kind === 'duplicate') this.#progress.count('duplicates')
-    if (item.kind === 'unpublished') this.#progress.count('unpublished')
+    if (item.kind === 'unpublished' && selectsUnpublished(item, this.#options.filters))
+      this.#progress.count('unpublished')
     this.#lastRead = item.position
     if (this.#batch.items.length === 0) this.#progress.advance({ position: item.position })
     await this.#checkpointIfDue()

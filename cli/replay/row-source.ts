@@ -81,7 +81,12 @@ export function rowItem(
   position: string,
   parsedDetail: unknown = detailOf(row),
 ): SourceItem {
-  if (row[ATTRIBUTE.status] !== 'PUBLISHED') return { kind: 'unpublished', position }
+  const item = parseRow(key, row, position, parsedDetail)
+  if (row[ATTRIBUTE.status] === 'PUBLISHED') return item
+  return { kind: 'unpublished', ...(item.kind === 'event' && { event: item.event }), position }
+}
+
+function parseRow(key: RowKey, row: StoredRow, position: string, parsedDetail: unknown): SourceItem {
   const identity = rowIdentity(key)
   const source = row[ATTRIBUTE.source]
   const eventType = row[ATTRIBUTE.type]

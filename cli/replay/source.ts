@@ -22,8 +22,8 @@ export type SourceItem =
   | { readonly kind: 'duplicate'; readonly position: string }
   /** Carries only a position, so that a long stretch without matches can be interrupted and checkpointed. */
   | { readonly kind: 'passed'; readonly position: string }
-  /** A row that the outbox has yet to deliver. */
-  | { readonly kind: 'unpublished'; readonly position: string }
+  /** A row that the outbox has yet to deliver. It has no `event` if the row is not a valid one. */
+  | { readonly kind: 'unpublished'; readonly event?: ReplayedEvent; readonly position: string }
   | {
       readonly kind: 'malformed'
       /** Tells the user where the item is: the object and line, or the row. */

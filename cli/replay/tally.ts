@@ -1,4 +1,4 @@
-import { matchesFilters, type ReplayFilters } from './filters.js'
+import { matchesFilters, type ReplayFilters, selectsUnpublished } from './filters.js'
 import { type LeftOut, sumOf } from './replay-plan.js'
 import type { ReplayedEvent } from './replayed-event.js'
 import type { ReplaySource, SourceItem } from './source.js'
@@ -42,6 +42,7 @@ export async function tally(options: TallyOptions): Promise<Tally | undefined> {
   for await (const item of options.source.read()) {
     if (options.isInterrupted()) return undefined
     if (item.kind === 'malformed') options.onMalformed(item)
+    if (item.kind === 'unpublished' && !selectsUnpublished(item, options.filters)) continue
     if (item.kind !== 'event') {
       counts[item.kind] += 1
       continue

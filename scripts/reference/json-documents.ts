@@ -139,6 +139,7 @@ export const JSON_DOCUMENTS: Readonly<Record<string, JsonDocument>> = {
     },
     notes: [
       '`unreadObjects` counts archive objects with a wrong name. If `--subscribed` left events out, `leftOut` counts them as `unwanted`, `handled`, `dropped`, `skipped`, `maybeHandled` or `maybeUnwanted`.',
+      "With `--to` alone, `alreadyHandled` counts this run's events that the inbox skips, if there are any. `sent` includes them.",
     ],
   },
   'replay --history': { fields: { document: 'replays, unreadable, hasMore' } },

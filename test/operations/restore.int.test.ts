@@ -82,7 +82,8 @@ it('after a switch to an earlier copy, the old inbox keeps an outside effect fro
     if (Item['pk'] === 'Shipping') await documents.put({ TableName: 'Shipments2', Item })
   await run(recover.replaceAll('<consumer>', 'Shipping'))
   await run('resume --consumer Shipping')
-  for (const consumer of ['Mail', 'Shipping']) await run(`replay --to ${consumer} --aggregate Order/4`)
+  for (const consumer of ['Mail', 'Shipping'])
+    expect(await run(`replay --to ${consumer} --aggregate Order/4`, 1)).toContain('already handled 1 of 1')
   await cloud.clock.advance('1m')
   expect(await readEffects('Shipping')).toEqual([1, 2, 3, 4, 5])
   // The other three mails are noted in the old table.
@@ -133,7 +134,7 @@ it("a consumer's own inbox is restored with the page's sample, and `recover` nam
   await cloud.deploy(synth({ inboxTable, outboxTable, ownInbox: { table, code } }))
   await run(recover)
   await run('resume --consumer Notify')
-  await run('replay --to Notify --aggregate Order/8')
+  expect(await run('replay --to Notify --aggregate Order/8', 1)).toContain('already handled 1 of 1')
   await cloud.clock.advance('5m')
   expect((await readEffects('Notify')).filter((order) => order > 7)).toEqual([8, 9])
   expect(await run('status')).toMatch(/consumer Notify +0 waiting, 0 dead/)

@@ -2,20 +2,15 @@
 // A replay of such an event needs `--include-old`. With `--subscribed`, the event is otherwise left out. A bus cannot carry
 // that flag to the consumer, so a replay to the bus is incomplete even with it.
 
-import { isNotFound } from '../../../lib/errors.js'
-import { BATCH_GET_MAX_KEYS } from '../../../lib/limits.js'
-import { mapConcurrently } from '../../../lib/util/collections.js'
-import { matchesFilters } from '../../replay/filters.js'
-import type { ReplaySource } from '../../replay/source.js'
-import { ignoreDenials } from '../denied-reads.js'
-import { CliError, isDenied } from '../errors.js'
+import { isDenied } from '../errors.js'
 import { inlineCommand } from '../printed-command.js'
 import { findOldTries, oldTriesBefore, tooLongAgo } from '../shared/consumers/old-tries.js'
 import { type Consumer, type ConsumerAddress, explainReadError } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
-import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import { shellWord } from '../text.js'
-import { getsReplay, type Replay, sourceBefore } from './forgotten-events.js'
+import { readEventsToSend } from './events-to-send.js'
+import { type Replay, sourceBefore } from './forgotten-events.js'
+import { findReceivers } from './receivers.js'
 
 const RISK = 'The provider may have forgotten the idempotency key, so the effect could happen again'
 const MAX_NAMED = 5
@@ -68,7 +63,8 @@ async function findConsumersWithOldTries(
 ): Promise<OldTries[]> {
   if (replay.plan.subscribed || replay.before?.isStarted) return []
   const found: OldTries[] = []
-  for (const consumer of await ignoreDenials(() => findOutsideReceivers(deployment, to))) {
+  for (const consumer of await findReceivers(deployment, to)) {
+    if (consumer.effects !== 'outside') continue
     const why = await describeOldTries(deployment, consumer, replay, now)
     if (why !== undefined) found.push({ name: consumer.name, why })
   }
@@ -87,8 +83,9 @@ async function describeOldTries(
   const source = sourceBefore(replay, oldBefore)
   if (source === undefined) return `${mayHaveTried}, and EventBridge does not say which events it sends`
   const tried: string[] = []
-  for await (const eventIds of readEventIds(source, replay))
+  for await (const events of readEventsToSend(source, replay))
     try {
+      const eventIds = events.map(({ eventId }) => eventId)
       tried.push(...(await findOldTries(clients, consumer, eventIds, now)))
     } catch (error) {
       if (!isDenied(error)) throw error
@@ -97,34 +94,4 @@ async function describeOldTries(
   if (tried.length === 0) return undefined
   const more = tried.length > MAX_NAMED ? ` and ${tried.length - MAX_NAMED} more` : ''
   return `${consumer.name} first tried ${tried.slice(0, MAX_NAMED).join(', ')}${more} ${tooLongAgo(consumer)}, and has not finished`
-}
-
-/** The events that the replay has yet to send, in batches. */
-async function* readEventIds(source: ReplaySource, { plan, before }: Replay): AsyncGenerator<string[]> {
-  const batch: string[] = []
-  for await (const item of source.read(before?.progress.position)) {
-    if (item.kind !== 'event' || !matchesFilters(item.event, plan.filters)) continue
-    if (batch.push(item.event.eventId) === BATCH_GET_MAX_KEYS) yield batch.splice(0)
-  }
-  if (batch.length > 0) yield batch
-}
-
-/** A role that may replay need not be able to read the bus or its consumers, and a consumer can be broken. */
-async function findOutsideReceivers(
-  deployment: Deployment,
-  to: ConsumerAddress | undefined,
-): Promise<Consumer[]> {
-  const skipIfLasting = (error: unknown): undefined => {
-    if (!isDenied(error) && !isNotFound(error) && !(error instanceof CliError)) throw error
-  }
-  const receivers: readonly ConsumerAddress[] | undefined =
-    to === undefined
-      ? (await findSubscribedRoutes(deployment).catch(skipIfLasting))?.routes.filter((one) => getsReplay(one))
-      : [to]
-  const consumers = await mapConcurrently(
-    receivers ?? [],
-    (address) => deployment.consumer(address).catch(skipIfLasting),
-    { concurrency: CONCURRENT_CONSUMERS },
-  )
-  return consumers.flatMap((consumer) => (consumer?.effects === 'outside' ? consumer : []))
 }

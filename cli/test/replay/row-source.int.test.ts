@@ -48,9 +48,9 @@ describe('RowSource', () => {
       }
       expect(await read(table)).toEqual([
         { kind: 'event', event: { ...event, eventId: 'a' }, position: 'a' },
-        { kind: 'unpublished', position: 'b' },
+        { kind: 'unpublished', event: { ...event, eventId: 'b' }, position: 'b' },
         { kind: 'event', event: { ...event, eventId: 'c', traceHeader: TRACE }, position: 'c' },
-        { kind: 'unpublished', position: 'd' },
+        { kind: 'unpublished', event: { ...event, eventId: 'd' }, position: 'd' },
       ])
     },
   )

@@ -259,9 +259,7 @@ it('gives a renamed consumer its events, and its inbox before them', async () =>
   // The inbox knows the events from before the rename.
   expect(
     await run('Operator', 'replay', '--aggregate', 'Thing/a', '--to', 'Accounts', '--yes'),
-  ).toMatchObject({ code: 0 })
-  await cloud.clock.advance('10s')
-  expect(await handled('a')).toHaveLength(7)
+  ).toMatchObject({ code: 1, error: expect.stringContaining('Accounts has already handled 7 of 7 events') })
 })
 
 it('does not call a queue empty before SQS has had the time to count it', async () => {

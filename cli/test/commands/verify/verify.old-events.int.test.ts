@@ -88,7 +88,9 @@ it("a replay needs --include-old for an event that its receiver's inbox has forg
   expect(subscribed).toMatchObject({ code: 0, out: expect.stringContaining('1 perhaps handled') })
   expect(subscribed.error).not.toContain('what a replay sent it')
   // Mail still remembers its events, and Brief takes no replays from the bus.
-  expect(await run(`${replay} --aggregate Order/deleted --to Mail`)).toMatchObject({ code: 0 })
+  expect(await run(`${replay} --aggregate Order/deleted --to Mail`)).toMatchObject({
+    error: expect.stringContaining('Mail has already handled 2 of 2 events'),
+  })
   expect(await run(`${replay} --aggregate Order/forgotten`)).toMatchObject({ code: 0 })
   expect(await effects('Brief', 'forgotten')).toEqual([1])
   expect(await effects('Mail', 'deleted')).toHaveLength(2)

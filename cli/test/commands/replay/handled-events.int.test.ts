@@ -1,0 +1,85 @@
+import { describe, expect, it } from 'vitest'
+import { orderEvent } from '../verify/definitions.js'
+import { type Deployed, order, setUp } from '../verify/set-up.js'
+
+const BOOKS: Deployed = { name: 'Books', types: ['Placed'] }
+const MAIL: Deployed = { name: 'Mail', types: ['Placed'], effects: 'outside' }
+const CACHE: Deployed = { name: 'Cache', types: ['Placed'], effects: 'repeatable' }
+
+const { cloud, assembly, cli, must, publish, purge, effects } = await setUp({}, [BOOKS, MAIL, CACHE])
+
+async function replay(words: string, role = 'Shop/OnCall') {
+  const result = await cli(['replay', ...words.split(' '), '--yes'], { role })
+  await cloud.clock.advance('20s')
+  return result
+}
+
+describe('a replay to one consumer', () => {
+  it.each(['Books', 'Mail'])(
+    'fails and names the repair if %s has handled every named event',
+    async (name) => {
+      const event = order('Placed', name, 1)
+      await publish(event)
+      const aggregate = `--aggregate Order/${name}`
+      for (const flags of [
+        `${aggregate} --include-old`,
+        `--from rows --event ${event.eventId}`,
+        `${aggregate} --dry-run`,
+      ]) {
+        const { code, out, error } = await replay(`--to ${name} ${flags}`)
+        expect(code, flags).toBe(1)
+        expect(error).toMatch(
+          RegExp(`^inbox +${name} has already handled 1 of 1 event,.*docs/recipes/repair.md`, 'ms'),
+        )
+        expect(out).not.toContain('1 sent')
+      }
+      expect(await replay(`--to ${name} ${aggregate} --subscribed`)).toMatchObject({ code: 0 })
+    },
+  )
+
+  it('sends the events if the consumer lacks one, and says how many the inbox skips', async () => {
+    await publish(order('Placed', 'half', 1))
+    await must('pause', '--consumer', 'Books')
+    await publish(order('Placed', 'half', 2))
+    await purge('Shop/Outbox/Books')
+    await must('resume', '--consumer', 'Books')
+
+    const { code, out } = await replay('--to Books --aggregate Order/half --json')
+    expect({ code, ...JSON.parse(out) }).toMatchObject({ code: 0, sent: 2, alreadyHandled: 1 })
+    expect(await effects('Books', 'half')).toEqual([1, 2])
+  })
+
+  it('succeeds for a time range that is all handled, and says so', async () => {
+    expect(await replay('--to Books --from rows --since 1h')).toMatchObject({
+      code: 0,
+      out: expect.stringMatching(/done: (\d+) sent.*\nBooks has already handled \1 of \1 events/),
+    })
+  })
+
+  it('runs a handled event again without an inbox, or under other `effects`', async () => {
+    await publish(order('Placed', 'again', 1))
+    await cloud.deploy(assembly([{ ...BOOKS, effects: 'outside' }, MAIL, CACHE]))
+    for (const name of ['Cache', 'Books']) {
+      expect(await replay(`--to ${name} --aggregate Order/again`)).toMatchObject({ code: 0 })
+      expect(await effects(name, 'again')).toEqual([1, 1])
+    }
+  })
+})
+
+it('counts a waiting timer as not delivered only if the replay selects it', async () => {
+  const availableAt = new Date(cloud.clock.now() + 7 * 86_400_000)
+  const placed = order('Placed', 'timed', 1)
+  await publish(placed, orderEvent('Reminded').create({ aggregateId: 'timed', data: {}, availableAt }))
+
+  for (const [flags, unpublished] of [
+    ['--from rows --since 1h --type Placed', 0],
+    [`--aggregate Order/timed --event ${placed.eventId}`, 0],
+    ['--since 1h --to Mail --subscribed', 0],
+    ['--from rows --since 1h --type Reminded', 1],
+    ['--aggregate Order/timed', 1],
+  ])
+    for (const mode of ['--json', '--json --dry-run'])
+      expect(JSON.parse((await replay(`${flags} ${mode}`)).out), `${flags} ${mode}`).toMatchObject({
+        unpublished,
+      })
+})
