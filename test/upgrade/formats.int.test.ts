@@ -213,6 +213,18 @@ describe.each([11, 12])('in format %i', (format) => {
   })
 })
 
+it("in format 12, a message with a FIFO replay's attribute is a replay", async () => {
+  const { rows, marks } = recording(12)
+  const seen: boolean[] = []
+  for (const mark of [marks?.sentAgain, marks?.replay]) {
+    const consumer = mailer(await engine.table(), ({ isReplay }) => {
+      seen.push(isReplay)
+    })
+    await consumer(markedBatch(rows, mark), context)
+  }
+  expect(seen).toEqual([false, true])
+})
+
 describe('in format 12, two days after the record of an unfinished effect,', () => {
   const { rows, unfinished, marks, failedTry } = recording(12)
 

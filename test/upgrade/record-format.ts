@@ -5,6 +5,7 @@ import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
+import { REPLAY_ATTRIBUTES } from '../../lib/consumer/message/replay-mark.js'
 import { sentAgainMark } from '../../lib/consumer/message/sent-again.js'
 import { NoTurn } from '../../lib/errors.js'
 import { Outbox } from '../../lib/index.js'
@@ -56,7 +57,11 @@ export async function record(engine: Engine): Promise<Recording> {
   }
   const afterFailure = async (error: Error, batch = first): Promise<Item | undefined> =>
     (await stored(engine, (inbox) => mailer(inbox, () => Promise.reject(error))(batch, context)))[0]
-  const marks = { sentAgain: sentAgainMark(undefined), included: sentAgainMark(NOW) }
+  const marks = {
+    sentAgain: sentAgainMark(undefined),
+    included: sentAgainMark(NOW),
+    replay: REPLAY_ATTRIBUTES,
+  }
   const outbox = { name: 'things', ...table }
   return {
     rows,

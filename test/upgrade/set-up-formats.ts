@@ -67,7 +67,7 @@ export interface Recording {
   /** Since format 12: an outside effect's record after a wait for a turn, after a pause, and after a try with consent. */
   readonly unfinished?: Readonly<Record<'waited' | 'paused' | 'included', Item | undefined>>
   /** Since format 12: the attributes of a message that a command has sent, without and with `--include-old`. */
-  readonly marks?: Readonly<Record<'sentAgain' | 'included', Record<string, string>>>
+  readonly marks?: Readonly<Record<'sentAgain' | 'included' | 'replay', Record<string, string>>>
   /** Since format 9: the items of a rate limit's table. */
   readonly rateLimit?: Readonly<Record<string, Item>>
 }

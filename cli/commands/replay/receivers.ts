@@ -32,6 +32,6 @@ export function findReceivers(deployment: Deployment, to: ConsumerAddress | unde
 }
 
 /** @throws the error, if another run may not meet it */
-function skipIfLasting(error: unknown): undefined {
+export function skipIfLasting(error: unknown): undefined {
   if (!isDenied(error) && !isNotFound(error) && !(error instanceof CliError)) throw error
 }

@@ -46,7 +46,8 @@ it.each<[command: string, harmless: string[]]>([
   ['drop --consumer Shipping --all --dry-run', []],
   ['drop --history', []],
   ['skip Order/bad --consumer Shipping --to 2 --force --dry-run', []],
-  ['replay --aggregate Order/good --dry-run', []],
+  // A role that may replay to the bus need not be able to find its consumers.
+  ['replay --aggregate Order/good --dry-run', ['events:ListRules', TARGETS]],
   ['replay --since 1h --to Shipping --subscribed --dry-run', [STACK_SEARCH, ALARMS, TARGETS, MAPPING]],
   ['replay --history', []],
   ['recover Shipping --dry-run', [STACK_SEARCH, ALARMS]],

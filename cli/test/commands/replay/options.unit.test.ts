@@ -38,7 +38,7 @@ it.each<[ReplayOptions, string | undefined]>([
   [{ since: SINCE, to: 'Shipping', consumerStack: 'Ship', rate: 5, type: ['A'] }, undefined],
   [{ resume: 'r', yes: true, rate: 5, json: true }, undefined],
   [{ history: true }, undefined],
-  [{ resume: 'r', includeOld: true }, undefined],
+  [{ resume: 'r', includeOld: true, mayPublish: true }, undefined],
   [{ since: SINCE, to: 'Mail', subscribed: true, includeOld: true }, undefined],
   [{ from: 'event-bridge', since: SINCE, archive: 'all', dryRun: true }, undefined],
   [

@@ -382,7 +382,7 @@ describe('a replay to one consumer', () => {
     expect(handled('Replaying', 'to-plain')).toHaveLength(1)
   })
 
-  it("keeps each group's order in a FIFO queue, and is not marked as a replay", async () => {
+  it("keeps each group's order in a FIFO queue, and is marked as a replay", async () => {
     const hour = '2026-11-04T09'
     const events = ['f1', 'f2', 'f3', 'f4'].map((id, index) =>
       archivedThing(id, index === 2 ? 'fifo-b' : 'fifo-a', `${hour}:00:0${index}.000Z`),
@@ -390,9 +390,9 @@ describe('a replay to one consumer', () => {
     await putArchiveObject(hour, '1', ...events)
     const ran = await runReplay({ since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, to: 'Ordered' })
     expect(ran).toMatchObject({ code: 0 })
-    expect(ran.error).toContain('A FIFO queue receives only the detail')
+    expect(ran.error).toContain('A FIFO queue drops events')
     expect(handled('Ordered', 'fifo-a').map(({ eventId }) => eventId)).toEqual(['f1', 'f2', 'f4'])
-    expect(handled('Ordered', 'fifo-b')).toEqual([{ eventId: 'f3', aggregateId: 'fifo-b', isReplay: false }])
+    expect(handled('Ordered', 'fifo-b')).toEqual([{ eventId: 'f3', aggregateId: 'fifo-b', isReplay: true }])
   })
 
   it('lists the existing consumers if --to matches none', async () => {

@@ -21,6 +21,11 @@ describe.each(['queue', 'bucket'])('a redrive from the %s', (place) => {
     return sent?.MessageAttributes
   }
 
+  it("keeps a FIFO replay's mark", async () => {
+    const replay = { outboxReplay: text('true') }
+    expect(await sentWith({ ...replay, reason: text('A') })).toEqual({ ...replay, ...mark })
+  })
+
   it("sends the message's own attributes, and none about its death", async () => {
     const own = { tenant: text('acme'), bytes: { DataType: 'Binary', BinaryValue: Buffer.of(0, 255) } }
     expect(await sentWith({ ...own, reason: text('A'), diedAt: text('B'), eventType: text('C') })).toEqual({
