@@ -74,6 +74,10 @@ it('after a switch to an earlier copy, the old inbox keeps an outside effect fro
   const warning = /restored backup.*#if-you-have-already-switched-tables/
   expect(await run('doctor', 1)).toMatch(RegExp(`${warning.source}.*\\n.*outbox recover Shipping`))
   expect(await run('recover Shipping --from inbox:Shipping --dry-run')).toMatch(warning)
+  expect(await run(recover.replaceAll('<consumer>', 'Mail'), 1)).toContain(
+    `consumer.grantRecover(role, { from: ['inbox:${oldTable}/Mail'] })`,
+  )
+  await cloud.deploy(synth({ inboxTable, oldTable }))
   expect(await run(verify)).not.toContain('Every published event is accounted for')
 
   await run(recover.replaceAll('<consumer>', 'Mail'))
@@ -130,7 +134,7 @@ it("a consumer's own inbox is restored with the page's sample, and `recover` nam
   )
   expect(await run(recover, 1)).toContain("`inbox.keys` (pk and sk) don't match the key of table Notified2")
 
-  await cloud.deploy(synth({ inboxTable, outboxTable, ownInbox: { table, code } }))
+  await cloud.deploy(synth({ inboxTable, outboxTable, oldTable, ownInbox: { table, code } }))
   await run(recover)
   await run('resume --consumer Notify')
   await run('replay --to Notify --aggregate Order/8')

@@ -127,10 +127,17 @@ async function repairAfterMove(): Promise<void> {
   const { printed } = await attempt('npx outbox doctor --stack Shop')
   for (const [, QueueUrl] of printed.matchAll(/purge-queue --queue-url ([^`\s]+)/g))
     await sqs.purgeQueue({ QueueUrl })
-  for (const [, queue = ''] of printed.matchAll(/recover \S+ --from (Shop-\S+)/g)) {
+  const queues = [...printed.matchAll(/grantRecover\(role, \{ from: \['(Shop-[^']+)/g)].map(
+    ([, name = '']) => name,
+  )
+  const byConsumer = Object.groupBy(queues, (name) =>
+    name.includes('Confirm') ? 'Confirm' : version.shipping.name,
+  )
+  await deploy({ leftovers: { ...version.leftovers, ...byConsumer } })
+  for (const [name, from = []] of Object.entries(byConsumer)) {
     // Confirm takes only the stock service's events, so the shop's bus does not lead to it.
-    const consumer = queue.includes('Confirm') ? 'Confirm --consumer-stack Shop' : version.shipping.name
-    await type(`npx outbox recover ${consumer} --from ${queue} --stack Shop`)
+    const consumer = name === 'Confirm' ? 'Confirm --consumer-stack Shop' : name
+    for (const queue of from) await type(`npx outbox recover ${consumer} --from ${queue} --stack Shop`)
   }
 }
 
@@ -272,7 +279,11 @@ describe('with a retry, a dead letter and reminders waiting', () => {
 
   it("the stock service's table changes while the shop's events keep coming", async () => {
     const [former, TableName] = [stockTableName(), 'Stock-Changed']
-    const change: { stockTable?: Version['stockTable'] } = {}
+    const change = {
+      stockTable: undefined as Version['stockTable'],
+      formerStockTable: former,
+      leftovers: { Reservations: [`inbox:${former}/Reservations`] },
+    }
     const copyOwnItems = async () => {
       change.stockTable = await restoreTable(documents, former, TableName)
       const { Items = [] } = await documents.scan({ TableName })

@@ -78,6 +78,15 @@ export function recoverText(leftover: Leftover, flags: readonly string[] = []): 
   return inlineCommand(`recover ${goesToConsumer(leftover) ? `${consumer} ` : ''}${rest}`)
 }
 
+/** Adds who may read the leftover, unless it is in the present table, which `grantOnCall` covers. */
+export function withAccess(text: string, leftover: Leftover): string {
+  const { kind, name, inboxes } = leftover
+  if (kind === 'source' || (kind === 'inbox' && inboxes?.former.tableName === inboxes?.current.tableName))
+    return text
+  const owner = goesToConsumer(leftover) ? 'consumer' : 'outbox'
+  return `${text}. Recovering it takes an administrator, or \`${owner}.grantRecover(role, { from: ['${name}'] })\``
+}
+
 /**
  * Every message that offers to recover from a former table needs this warning. The app may have switched to a restored
  * backup, and the stack's events don't say why the table changed. The former one then holds what the switch undid.

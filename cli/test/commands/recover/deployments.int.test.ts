@@ -40,7 +40,11 @@ afterAll(async () => {
 })
 
 const MINUTE = 60_000
-const deploy = (version: Version) => cloud.deploy(synth(version))
+let deployed: Version = {}
+function deploy(version: Version) {
+  deployed = version
+  return cloud.deploy(synth(version))
+}
 const idOf = (path: string): string => cloud.physicalId(`Shop/Outbox/${path}`)
 const nameOf = (path: string): string => idOf(path).split('/').at(-1) ?? ''
 
@@ -90,8 +94,17 @@ async function doctor(role = 'Operator'): Promise<{ code: number; findings: Find
   }
 }
 
-/** Runs the commands that `doctor` gave, and lets the consumer work. */
+/** Deploys the grants that `doctor` gave. */
+async function grant(findings: readonly Finding[]): Promise<void> {
+  const from = findings.flatMap(
+    ({ mend = '' }) => /grantRecover\(role, \{ from: \['(.+?)'/.exec(mend)?.[1] ?? [],
+  )
+  if (from.some((name) => !deployed.from?.includes(name))) await deploy({ ...deployed, from })
+}
+
+/** Follows the advice of `doctor`, and lets the consumer work. */
 async function follow(findings: readonly Finding[], time = '10s'): Promise<void> {
+  await grant(findings)
   for (const { leftover } of findings)
     expect(await run('Recoverer', ...(leftover?.recover ?? []), '--yes')).toMatchObject({
       code: 0,
@@ -125,7 +138,8 @@ it('finds the waiting events, dead letters and kept letters after `fifo` is adde
     { kind: 'queue', name: first.queue, count: 4 },
   ])
   expect(findings[2]?.mend).toBe(
-    `\`outbox recover Books --from ${first.queue}\`. If nobody needs them, delete it; docs/leftovers.md`,
+    `\`outbox recover Books --from ${first.queue}\`. If nobody needs them, delete it. ` +
+      `Recovering it takes an administrator, or \`consumer.grantRecover(role, { from: ['${first.queue}'] })\`; docs/leftovers.md`,
   )
 })
 
@@ -162,6 +176,10 @@ it("refuses a role without the grant, a queue that is in use, and one that is no
   const refusal = (why: string) => ({ code: 1, error: expect.stringContaining(why) })
   expect(await recover('Operator', first.deadLetters)).toMatchObject(refusal('sqs:receivemessage'))
   expect(await recover('Operator', first.bucket)).toMatchObject(refusal('s3:GetObject'))
+  for (const name of [first.deadLetters, first.bucket])
+    expect(await recover('Recoverer', name)).toMatchObject(
+      refusal(`grantRecover(role, { from: ['${name}'] })`),
+    )
   expect(await recover('Recoverer', idOf('Books/DeadLetterQueue'))).toMatchObject(refusal('still in use'))
   expect(await recover('Recoverer', 'invoices')).toMatchObject(
     refusal('No deployment of Shop, Team left invoices behind'),
@@ -169,6 +187,7 @@ it("refuses a role without the grant, a queue that is in use, and one that is no
 })
 
 it('gives no other consumer what belongs to the one that has the same place', async () => {
+  await grant(found)
   expect(await run('Recoverer', 'recover', 'Mail', '--from', first.bucket, '--yes')).toMatchObject({
     code: 1,
     moved: 0,
@@ -323,7 +342,9 @@ it('finds the scheduled events of a former source, before and after they went ou
   expect(await handled('soon')).toEqual([])
 
   const { findings } = await doctor('Recoverer')
-  expect(findings).toMatchObject([{ leftover: { count: 2 } }])
+  expect(findings).toMatchObject([
+    { leftover: { count: 2 }, mend: expect.not.stringContaining('grantRecover') },
+  ])
   await follow(findings, '10m')
   expect([await handled('soon'), await handled('later')].map(({ length }) => length)).toEqual([1, 1])
   expect((await doctor('Recoverer')).code).toBe(0)
@@ -359,7 +380,9 @@ it("finds the events in the app's own table after the outbox has left it, also i
 
   // The table has lost the outbox's index, and only `grantRecover` allows a scan.
   const hint = expect.stringContaining(`outbox recover --from ${work} --dry-run`)
-  expect(await doctor()).toMatchObject({ code: 0, findings: [{ result: 'unknown', mend: hint }] })
+  const unchecked = await doctor('Recoverer')
+  expect(unchecked).toMatchObject({ code: 0, findings: [{ result: 'unknown', mend: hint }] })
+  await grant(unchecked.findings)
   const { code, findings } = await doctor('Recoverer')
   expect([code, findings]).toMatchObject([1, [{ leftover: { kind: 'table', name: work, count: 2 } }]])
   await follow(findings, '8m')
