@@ -51,11 +51,6 @@ export const problem = (what: string, mend: string): Answer => ({ result: 'probl
 
 export const unknown = (what: string, mend?: string): Answer => ({ result: 'unknown', what, mend })
 
-/** For trouble that must not fail the outbox's check. */
-export function softenProblem<Found extends Answer>(found: Found): Found {
-  return found.result === 'problem' ? { ...found, result: 'ok', isWarning: true } : found
-}
-
 /** A command that needs the outbox. A foreign consumer's outbox is not in the stack that is being checked. */
 export function suggestOutboxCommand(words: string, isForeign: boolean = false): string {
   return isForeign ? `${inlineCommand(words, {})} on the publisher's stack` : inlineCommand(words)

@@ -1,5 +1,5 @@
-import type { Stack } from 'aws-cdk-lib'
-import { Annotations, Match } from 'aws-cdk-lib/assertions'
+import { App, Stack } from 'aws-cdk-lib'
+import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import {
   AccountRootPrincipal,
   ArnPrincipal,
@@ -9,6 +9,8 @@ import {
   Role,
   User,
 } from 'aws-cdk-lib/aws-iam'
+import { Topic } from 'aws-cdk-lib/aws-sns'
+import { OutboxConsumer, TransactionalOutbox } from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../../support/cdk/consumer-stack.js'
 import { audit } from '../../support/cdk/defined-consumer.js'
@@ -48,6 +50,32 @@ describe('grantOperate', () => {
     expect(messageOf(() => outbox.grantOperate(role))).toContain('could not be added')
   })
 })
+
+it.each(['grantOperate', 'grantOnCall'] as const)(
+  "%s lets an operator read the alarm topics, without importing another stack's",
+  (grant) => {
+    const app = new App({ context: { '@aws-cdk/core:defaultCrossStackReferences': 'strong' } })
+    const [paging, shop] = [new Stack(app, 'Paging'), new Stack(app, 'Shop')]
+    const [shared, own] = [new Topic(paging, 'Shared'), new Topic(shop, 'Own')]
+    const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: { topic: shared } })
+    const consumer = new OutboxConsumer(shop, 'Audit', audit, {
+      eventBus: outbox.eventBus,
+      source: 'shop',
+      handler: handlerFunction(shop),
+      monitoring: { topic: own },
+    })
+    const role = new Role(shop, 'Operator', { assumedBy: new AccountRootPrincipal() })
+    outbox[grant](role)
+    if (grant === 'grantOperate') consumer.grantOperate(role)
+
+    const topics = Object.values(Template.fromStack(shop).toJSON()['Resources'])
+      .flatMap(({ Properties }) => Properties?.PolicyDocument?.Statement ?? [])
+      .flatMap(({ Action, Resource }) => (Action === 'sns:GetTopicAttributes' ? Resource : []))
+    expect(topics).toHaveLength(2)
+    expect(topics).toContainEqual(shop.resolve(own.topicArn))
+    expect(topics).toContainEqual({ 'Fn::GetStackOutput': expect.objectContaining({ StackName: 'Paging' }) })
+  },
+)
 
 it("grantReplay lets an operator read both a handler's alias and its function", () => {
   const { stack, outbox, template } = setUpOutboxStack({ customEventBus: true })

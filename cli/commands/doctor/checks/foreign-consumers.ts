@@ -11,6 +11,7 @@ import { readDeployedRoute, type StackRoute } from '../../shared/deployment/cons
 import { asRulePattern, isSamePattern, restoreValues } from '../../shared/deployment/deployed-route.js'
 import { type Answer, type Check, ok, unanswered, unknown } from '../check.js'
 import type { ForeignContext } from '../context.js'
+import { alarmTopics } from './alarm-topics.js'
 import { checkRule, connections, reportDeletedRule, reportDeletedSubscriber } from './connections.js'
 import { backlogOf, consumerMessages, findingsOf } from './consumers.js'
 import { firingAlarms } from './firing-alarms.js'
@@ -31,6 +32,7 @@ export const FOREIGN_CHECKS: readonly Check<ForeignContext>[] = [
   { name: consumerMessages.name, run: checkMessages },
   movingLetters,
   guarantees,
+  alarmTopics,
 ]
 
 /** A consumer that cannot be checked does not hide the findings about the others. */

@@ -140,7 +140,7 @@ async function run(check: string, given: Given) {
 describe('guarantee', () => {
   it('has one line for a consumer with the whole guarantee', async () => {
     expect((await run('guarantee', {})).text).toBe(
-      'ok Mail: writes through `tx` happen once; retried for 1 day; failures become dead letters; alarms go to OnCall (subscribers not checked)',
+      'ok Mail: writes through `tx` happen once; retried for 1 day; failures become dead letters; alarms go to OnCall',
     )
   })
 
@@ -154,8 +154,8 @@ describe('guarantee', () => {
     ['alarms without an action', { alarms: ofMail(SILENT) }, /^warning .*alarms notify nobody → set `monitoring/],
     ['one alarm without an action', { alarms: ofMail(NOTIFYING, SILENT) }, /^warning .*1 of 2 alarms → add an action to Shop-Mail-consumer-stalled,/],
     ['disabled actions', { alarms: ofMail({ ...NOTIFYING, ActionsEnabled: false }) }, /^warning .*notify nobody → aws cloudwatch enable-alarm-actions/],
-    ["the user's own alarm", { alarms: [{ ...NOTIFYING, Dimensions: ON_DEAD }, { ...SILENT, Dimensions: ON_DEAD }] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
-    ['nested composite alarms', { alarms: ofMail(SILENT), composites: [composite('top', 'ALARM(any)'), composite('any', `${BOTH} OR ALARM(top)`, SILENT)] }, /^ok .*alarms go to OnCall \(subscribers not checked\)$/],
+    ["the user's own alarm", { alarms: [{ ...NOTIFYING, Dimensions: ON_DEAD }, { ...SILENT, Dimensions: ON_DEAD }] }, /^ok .*alarms go to OnCall$/],
+    ['nested composite alarms', { alarms: ofMail(SILENT), composites: [composite('top', 'ALARM(any)'), composite('any', `${BOTH} OR ALARM(top)`, SILENT)] }, /^ok .*alarms go to OnCall$/],
     ['a composite alarm without an action', { alarms: ofMail(SILENT), composites: [composite('any', BOTH, SILENT)] }, /^warning .*notify nobody/],
     ['a composite alarm with a condition', { alarms: ofMail(SILENT), composites: [composite('any', `${BOTH} AND NOT ALARM(deploying)`)] }, /^unknown .*composite/],
     ['a role that may not read alarms', { alarms: DENIED }, /^unknown Mail: writes through `tx` happen once; .*; alarms cannot be read$/],
@@ -166,9 +166,7 @@ describe('guarantee', () => {
 
 it("judges the outbox's alarms apart from its consumers'", async () => {
   const alarms = [alarm('Shop', 'dead-letters', NOTIFYING), ...ofMail(SILENT)]
-  expect((await run('alarms', { alarms })).text).toBe(
-    'ok The outbox: alarms go to OnCall (subscribers not checked)',
-  )
+  expect((await run('alarms', { alarms })).text).toBe('ok The outbox: alarms go to OnCall')
   expect((await run('alarms', { alarms: DENIED })).text).toMatch(/^unknown You lack permission/)
 })
 
@@ -183,7 +181,7 @@ it.each([
     variables,
     alarms: [alarm('Shop', 'dead-letters', NOTIFYING)],
   })
-  expect(text).toBe(`ok The outbox: alarms go to OnCall (subscribers not checked)${clause}`)
+  expect(text).toBe(`ok The outbox: alarms go to OnCall${clause}`)
 })
 
 describe("connections, if the construct's rule is disabled", () => {

@@ -209,19 +209,19 @@ it('does not pass a stack whose outbox the role cannot read', async () => {
   })
 })
 
-it("warns about the outbox's stack's consumers of other events, and about an old rule's other sources", async () => {
+it("fails for the outbox's stack's consumers of other events, and warns about an old rule's other sources", async () => {
   await classic.disableRule(findRule('Shop/Mail'))
   await addDeadLetter('Shop/Mail')
   await addDeadLetter('Shop/Audit')
   await cloud.clock.advance('6m')
   const { code, text } = await run('Operator', 'Shop', 'doctor')
-  expect(code, text).toBe(0)
+  expect(code, text).toBe(1)
   expect(text).toMatch(/^warning firing alarms \S*Audit\S* is firing/)
   expect(text).toMatch(/^warning firing alarms \S*Mail\S* is firing/m)
   expect(text).toMatch(
-    /warning connections No enabled rule .* to Mail.*\n.*`outbox verify --resend --since <[^>]+>` on the publisher's/,
+    /problem connections No enabled rule .* to Mail.*\n.*`outbox verify --resend --since <[^>]+>` on the publisher's/,
   )
-  expect(text).toContain('warning consumers Mail has 1 dead letter')
+  expect(text).toContain('problem consumers Mail has 1 dead letter')
   // The name alone would choose the outbox's own `Audit`.
   expect(text).toContain('redrive --consumer Audit --consumer-stack Shop --all')
   expect(text).toContain('Unlike the consumer Audit, it also takes events with the source post\n')
