@@ -44,7 +44,8 @@ describe('a replay to one consumer', () => {
     await purge('Shop/Outbox/Books')
     await must('resume', '--consumer', 'Books')
 
-    const { code, out } = await replay('--to Books --aggregate Order/half --json')
+    const { code, out, error } = await replay('--to Books --aggregate Order/half --json')
+    expect(error).toContain("A handler with `onReplay: 'ignore'` discards replayed events")
     expect({ code, ...JSON.parse(out) }).toMatchObject({ code: 0, sent: 2, alreadyHandled: 1 })
     expect(await effects('Books', 'half')).toEqual([1, 2])
   })
