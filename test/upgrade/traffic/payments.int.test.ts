@@ -51,13 +51,24 @@ async function waitForADay({ cloud, command }: ReleasedApp): Promise<void> {
   await cloud.clock.advance('5m')
 }
 
-/** Every order has one charge. Each of them but the `waiting` ones has one saved payment and one event, with that charge. */
-async function expectChargedOnce(app: ReleasedApp, when: string, waiting: string[] = []): Promise<void> {
+/**
+ * Every order but the `untried` ones has one charge. Each of those but the `waiting` ones has one saved payment and one event,
+ * with that charge. All others are dead letters.
+ */
+async function expectChargedOnce(
+  app: ReleasedApp,
+  when: string,
+  waiting: string[] = [],
+  untried: string[] = [],
+): Promise<void> {
   const { cloud, provider, written } = app
   const charges = provider.effects('charges')
   const nameOf = (order: unknown) => written.get(order)?.aggregateId
   expect(charges.map(({ reference }) => nameOf(reference)).sort(), when).toEqual(
-    [...written.keys()].map(nameOf).sort(),
+    [...written.keys()]
+      .filter((order) => !untried.includes(String(order)))
+      .map(nameOf)
+      .sort(),
   )
   const paid = charges.filter(({ reference }) => !waiting.includes(String(reference)))
   const expected = Object.fromEntries(paid.map(({ reference, id }) => [reference, [id]]))
@@ -73,7 +84,7 @@ async function expectChargedOnce(app: ReleasedApp, when: string, waiting: string
     published[metadata.aggregateId] = [...(published[metadata.aggregateId] ?? []), data.chargeId]
   expect(published, when).toEqual(expected)
   expect(await app.queued(), when).toEqual(
-    waiting.length === 0 ? {} : { OutboxPayDeadLetterQueue: waiting.length },
+    waiting.length === 0 ? {} : { OutboxPayDeadLetterQueue: waiting.length + untried.length },
   )
 }
 
@@ -122,7 +133,12 @@ it("neither version charges again for the other's tries, once the provider has f
   // The released handler cannot search, so its inbox must stop all three.
   const orders = await interruptAndDeploy(app, 'rollback', released)
   await waitForADay(app)
-  await expectChargedOnce(app, 'a day after the rollback', orders)
+  // It also stops the orders that today's version has left waiting for a turn.
+  const untried = await unpaid(
+    app,
+    [...app.written.keys()].map(String).filter((order) => !orders.includes(order)),
+  )
+  await expectChargedOnce(app, 'a day after the rollback', orders, untried)
   await deploy(app, today)
   await redrive()
   await expectChargedOnce(app, 'after the second upgrade')
