@@ -6,11 +6,11 @@ import { PolicyStatement, ServicePrincipal } from 'aws-cdk-lib/aws-iam'
 import { CfnKey } from 'aws-cdk-lib/aws-kms'
 import { CfnTopic, type ITopic } from 'aws-cdk-lib/aws-sns'
 import type { IConstruct } from 'constructs'
+import { arnSource } from '../alarm-topic.js'
 import { namesManagedKey } from '../encryption-key.js'
 import { finalProperty, finalReferences, isDecidedAtDeployment, member } from '../synth/final-values.js'
 import { isResource } from '../synth/resource-type.js'
 import { addWarnings, checkAtSynth, type Warning } from '../synth/validation.js'
-import { arnSource } from './topic.js'
 
 /** Many alarms notify one topic, so only one construct reports the error about its key. */
 const reporters = new WeakMap<IConstruct, IConstruct>()

@@ -1,9 +1,9 @@
 import { type CfnParameter, Stack } from 'aws-cdk-lib'
 import { CfnTopic, type ITopic } from 'aws-cdk-lib/aws-sns'
 import type { Construct, IConstruct } from 'constructs'
-import { referencedConstruct } from '../synth/final-values.js'
-import { isResource } from '../synth/resource-type.js'
-import { validateEnvironment } from '../synth/validation.js'
+import { referencedConstruct } from './synth/final-values.js'
+import { isResource } from './synth/resource-type.js'
+import { validateEnvironment } from './synth/validation.js'
 
 /** https://docs.aws.amazon.com/AmazonCloudWatch/latest/monitoring/Notify_Users_Alarm_Changes.html */
 export function validateTopic(scope: IConstruct, topic: ITopic | undefined, whose: string): string[] {
