@@ -167,7 +167,7 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: 'refusing an idempotency key whose text lacks a part',
     file: 'lib/outbox/idempotency/idempotency-key.ts',
-    text: 'lacksEnd || MISSING_VALUE.test(key)',
+    text: 'separators.some(lacksEnd) || MISSING_VALUE.test(key)',
     instead: 'false',
     killedBy: 'test/outbox/idempotency/idempotency-key.unit.test.ts',
   },
@@ -216,8 +216,8 @@ export const WRITER_MUTANTS: readonly Mutant[] = [
   {
     without: 'saving an object as it was at its put',
     file: 'lib/outbox/transaction-state.ts',
-    text: '{ [kind]: copy }',
-    instead: '{ [kind]: action }',
+    text: 'storableCopy(action, this.actions.length, this.#options.keys)',
+    instead: 'action',
     killedBy: 'test/outbox/transaction.copies.unit.test.ts',
   },
   {

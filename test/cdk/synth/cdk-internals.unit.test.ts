@@ -144,7 +144,8 @@ it('finds the role that empties a bucket', () => {
 
 it('no other file names these members, or one that begins with an underscore', () => {
   const folder = fileURLToPath(new URL('../../../lib/cdk', import.meta.url))
-  const internals = /rawOverrides|attachCustomSynthesis|'(Default|Overflow)Policy|[.']_(?!outbox)[a-z]/
+  // `_zod` is no member of the CDK, and zod documents it for libraries.
+  const internals = /rawOverrides|attachCustomSynthesis|'(Default|Overflow)Policy|[.']_(?!outbox|zod)[a-z]/
   const users = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter(
     (path) => path.endsWith('.ts') && internals.test(readFileSync(join(folder, path), 'utf8')),
   )
