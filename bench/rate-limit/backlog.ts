@@ -72,7 +72,7 @@ async function drainQueue(
     }
     const send = ({ input }: { readonly input: UpdateItemInput }): Promise<object> =>
       processor.call(() => tables.answer(input))
-    const client = { config: {}, send } as unknown as DynamoDBClient
+    const client = { config: { translateConfig: {} }, send } as unknown as DynamoDBClient
     const options = { client, clock: processor, random, ...(sleep !== undefined && { concurrency: 1 }) }
     return { processor, handler: createConsumer(mailer, { [counted.type]: callProvider }, options) }
   })
