@@ -85,7 +85,11 @@ export class UsageTable {
   async #transact(actions: readonly SentAction[]): Promise<object> {
     this.transactions += 1
     await sleep(2)
-    const reasons = actions.map((action) => this.#check(action))
+    // DynamoDB has no order among the actions. Here the inbox's items get the scarce units first, wherever they stand.
+    const isInbox = (action: SentAction): number => Number(keyOf(action).startsWith(INBOX_PREFIX))
+    const checked = actions.toSorted((one, other) => isInbox(other) - isInbox(one))
+    const reasonOf = new Map(checked.map((action) => [action, this.#check(action)]))
+    const reasons = actions.map((action) => reasonOf.get(action) as CancellationReason)
     if (reasons.some(({ Code }) => Code !== 'None')) {
       await sleep(6)
       throw canceled(...reasons)
