@@ -8,6 +8,7 @@ import { CONSUMER_ALARM_CHECKS } from './consumer-alarms.js'
 import { CONSUMER_CHECKS } from './consumers.js'
 import { DELIVERY_CHECKS } from './delivery.js'
 import { KEEPER_CHECKS } from './keeper.js'
+import { LAMBDA_MODULES } from './modules.js'
 import { OUTAGE_CHECKS } from './outages.js'
 import { PAUSE_CHECKS } from './pause.js'
 import { PERMISSION_CHECKS } from './permissions.js'
@@ -39,6 +40,7 @@ export const CHECKS: readonly Check[] = [
   ...ALARM_CHECKS,
   ...CONSUMER_ALARM_CHECKS,
   PURGE_METRIC,
+  LAMBDA_MODULES,
   ...KEEPER_CHECKS,
   ...PAUSE_CHECKS,
   ...VERIFIER_CHECKS,

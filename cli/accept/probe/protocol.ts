@@ -11,6 +11,15 @@ export interface ProbeApi {
   readonly replay: (request: ReplayRequest) => Promise<string[]>
   /** Returns whether the schedule has reached the goal. */
   readonly switchSchedule: (request: SwitchRequest) => Promise<boolean>
+  readonly moduleFeatures: (request: undefined) => Promise<ModuleFeatures>
+}
+
+/** What Node can load in the probe's runtime. */
+export interface ModuleFeatures {
+  /** Whether `require` loads an ES module. */
+  readonly requiresEsm: boolean
+  /** Whether a `.js` file without a `type` can be an ES module. */
+  readonly detectsEsm: boolean
 }
 
 /** The source of every outbox in the stack. */

@@ -3,9 +3,7 @@ import { createRequire } from 'node:module'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-export type Handler = (event: unknown, context: unknown, callback?: Callback) => unknown
-
-export type Callback = (error?: unknown, result?: unknown) => void
+export type Handler = (event: unknown, context: unknown) => unknown
 
 /**
  * Finds and evaluates the function's module the way Lambda's Node.js runtime does.
@@ -17,6 +15,13 @@ export async function loadHandler(taskRoot: string, handler: string): Promise<Ha
   for (const name of path) exported = member(exported, name)
   if (typeof exported !== 'function') {
     throw new RuntimeError('Runtime.HandlerNotFound', `${handler} is undefined or not exported`)
+  }
+  // Lambda does this from Node 24 on, even for an async handler.
+  if (exported.length > 2) {
+    throw new RuntimeError(
+      'Runtime.CallbackHandlerDeprecated',
+      `${handler} has three parameters, so Lambda does not start it. Remove the callback parameter, and make the handler async`,
+    )
   }
   return exported as Handler
 }
@@ -44,9 +49,19 @@ async function evaluate(taskRoot: string, file: string): Promise<unknown> {
     if (file.endsWith('.mjs') || (file.endsWith('.js') && isModulePackage(taskRoot, file))) {
       return await import(pathToFileURL(file).href)
     }
-    return requireCommonJs(taskRoot, file)
+    return await requireOrDetect(taskRoot, file)
   } catch (error) {
     throw asImportError(error)
+  }
+}
+
+function requireOrDetect(taskRoot: string, file: string): unknown {
+  try {
+    return requireCommonJs(taskRoot, file)
+  } catch (error) {
+    if (!(error instanceof SyntaxError && process.execArgv.includes('--experimental-detect-module')))
+      throw error
+    return import(pathToFileURL(file).href)
   }
 }
 
@@ -69,7 +84,11 @@ function requireCommonJs(taskRoot: string, file: string): unknown {
   // Otherwise Node would apply the `type` of the nearest package.json on disk, even one outside the asset.
   const compile = require.extensions['.js']
   require.extensions['.js'] = (module, filename) => {
-    if (isOutside(taskRoot, filename) || filename.includes(`${sep}node_modules${sep}`)) {
+    if (
+      filename.endsWith('.mjs') ||
+      isOutside(taskRoot, filename) ||
+      filename.includes(`${sep}node_modules${sep}`)
+    ) {
       compile(module, filename)
       return
     }

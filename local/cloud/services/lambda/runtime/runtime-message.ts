@@ -81,7 +81,7 @@ export interface ErrorReport {
 /** From the worker to the service. */
 export type RuntimeMessage =
   | OutsideCall
-  | { readonly kind: 'ready'; readonly takesCallback: boolean }
+  | { readonly kind: 'ready' }
   | { readonly kind: 'init-error'; readonly error: ErrorReport }
   | { readonly kind: 'log'; readonly text: string; readonly isStderr: boolean }
   /** The text continues a sentence that begins with the function's name. Only an `OutboxWarning` has a code. */
