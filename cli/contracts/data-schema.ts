@@ -1,8 +1,9 @@
 import type { StandardJSONSchemaV1 } from '@standard-schema/spec'
 import { isObject } from '../../lib/util/guards.js'
 import { isPlainObject } from '../../lib/util/json.js'
+import { nameFormats, type ZodString } from './built-in-formats.js'
 import { ContractsError, type DescribedEvent } from './contract.js'
-import type { JsonSchema } from './schema.js'
+import { type JsonSchema, mapSchemas } from './schema.js'
 
 const FIX =
   'use zod 4.2 or later, arktype 2.1.28 or later, or wrap a valibot schema in `toStandardJsonSchema` of @valibot/to-json-schema'
@@ -25,7 +26,8 @@ export function dataSchema({ type, version, schema, transforms }: DescribedEvent
     const side = transforms === 'consumer' ? 'input' : 'output'
     const described = standard.jsonSchema[side]({ target: 'draft-2020-12', libraryOptions })
     assertRepresentable(described, event)
-    return described
+    // A default tells a reader nothing, and a computed one, such as the time, would differ at each run.
+    return mapSchemas(described, ({ default: _, ...part }) => part)
   } catch (cause) {
     if (cause instanceof ContractsError) throw cause
     const [line] = (cause instanceof Error ? cause.message : String(cause)).split('\n')
@@ -111,7 +113,7 @@ interface ZodSchema {
 }
 
 interface Override {
-  readonly zodSchema: ZodSchema
+  readonly zodSchema: ZodSchema & ZodString
   readonly jsonSchema: Record<string, unknown>
 }
 
@@ -132,6 +134,7 @@ function zodOptions(event: string): Record<string, unknown> {
     override: ({ zodSchema, jsonSchema }: Override): void => {
       const { type, catchall } = zodSchema._zod.def
       if (type === 'object' && catchall === undefined) delete jsonSchema['additionalProperties']
+      if (type === 'string') nameFormats(zodSchema, jsonSchema)
     },
     unrepresentable: ({ path, message }: Unrepresentable): never => {
       throw unrepresentable(event, path, message)

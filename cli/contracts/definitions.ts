@@ -79,12 +79,12 @@ export async function loadDefinitions(module: string): Promise<readonly EventDef
     throw new ContractsError(
       `Expected \`${module}\` to be a TypeScript or JavaScript file, but there is no file at ${path}`,
     )
-  const exported = exportsOf(await load(path, module))
-  const definitions = exported.filter(isEventDefinition)
-  if (definitions.length > 0) return [...new Set(definitions)]
+  const loaded = await load(path, module)
+  const definitions = definitionsIn(loaded, new Set())
+  if (definitions.length > 0) return definitions
   throw new ContractsError(
     `Expected \`${module}\` to export event definitions, ` +
-      `but found none among its ${exported.length} exports. Export the result of \`defineEvent\``,
+      `but found none among its ${Object.keys(loaded ?? {}).length} exports. Export the result of \`defineEvent\``,
   )
 }
 
@@ -99,13 +99,17 @@ async function load(path: string, module: string): Promise<unknown> {
   }
 }
 
-/** A CommonJS module has its exports in `default`. */
-function exportsOf(loaded: unknown): readonly unknown[] {
-  if (!isObject(loaded)) return [loaded]
-  const values: readonly unknown[] = Object.values(loaded)
-  const main = 'default' in loaded ? loaded.default : undefined
-  if (!isObject(main) || isEventDefinition(main)) return values
-  return [...new Set([...values.filter((value) => value !== main), ...Object.values(main)])]
+/**
+ * Also looks into groups, as from `export * as billing`, and into `default`, which has a CommonJS module's exports. A
+ * consumer's events are left out, because they can be another service's.
+ */
+function definitionsIn(value: unknown, seen: Set<unknown>): EventDefinition[] {
+  if (!isObject(value) || seen.has(value)) return []
+  seen.add(value)
+  if (isEventDefinition(value)) return [value]
+  const isGroup = Array.isArray(value) || [null, Object.prototype].includes(Object.getPrototypeOf(value))
+  if (!isGroup || Reflect.get(value, 'kind') === 'consumer') return []
+  return Object.values(value).flatMap((member) => definitionsIn(member, seen))
 }
 
 /** Checks the shape, because the module that exports the value may use another copy of this package. */

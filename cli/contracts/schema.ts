@@ -51,6 +51,23 @@ function at(root: JsonSchema, reference: string): unknown {
 /** A JSON Schema that is an object. https://json-schema.org/draft/2020-12/json-schema-core */
 export type JsonSchema = Readonly<Record<string, unknown>>
 
+const NAMED_SCHEMAS: readonly string[] = ['properties', 'patternProperties', 'dependentSchemas', '$defs']
+const VALUES: readonly string[] = ['const', 'default', 'enum', 'examples']
+
+/** Returns a copy in which `change` has replaced the schema and each one inside it. */
+export function mapSchemas(schema: JsonSchema, change: (part: JsonSchema) => JsonSchema): JsonSchema {
+  const inner = (value: unknown): unknown => {
+    if (Array.isArray(value)) return value.map(inner)
+    return isPlainObject(value) ? mapSchemas(value, change) : value
+  }
+  const members = Object.entries(schema).map(([keyword, value]) => {
+    if (VALUES.includes(keyword)) return [keyword, value]
+    if (!NAMED_SCHEMAS.includes(keyword) || !isPlainObject(value)) return [keyword, inner(value)]
+    return [keyword, Object.fromEntries(Object.entries(value).map(([name, part]) => [name, inner(part)]))]
+  })
+  return change(Object.fromEntries(members))
+}
+
 /** The keywords that apply to only one type. https://json-schema.org/draft/2020-12/json-schema-validation */
 export const KEYWORDS_OF_TYPE: Readonly<Record<string, readonly string[]>> = {
   string: ['minLength', 'maxLength', 'pattern', 'format', 'contentEncoding'],

@@ -1,4 +1,5 @@
 import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -66,9 +67,75 @@ describe('outbox contracts', () => {
     expect(await contracts(module, '--check')).toMatchObject({ code: 0, error: '' })
     // Reordering properties is not a change.
     const reordered = (properties: string): Promise<string> =>
-      event('Thing', 1, `z.object({ ${properties} })`)
+      event('OrderPaid', 2, `z.object({ ${properties} })`)
     await contracts(await reordered('a: z.int(), b: z.int()'))
     expect(await contracts(await reordered('b: z.int(), a: z.int()'), '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('checks a grouped event, and fails for a contract without a definition until its files are deleted', async () => {
+    const { folder, event, contracts } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    const barrel = async (text: string): Promise<string> => {
+      const path = join(folder, `barrel-${randomUUID()}.ts`)
+      await writeFile(path, text)
+      return path
+    }
+    const broken = JSON.stringify(await event('OrderPaid', 1, 'z.object({})'))
+    for (const text of [
+      `export * as billing from ${broken}`,
+      `import * as all from ${broken}; export const a = [{ all }]`,
+    ])
+      expect(await contracts(await barrel(text), '--check')).toMatchObject({
+        code: 1,
+        error: expect.stringContaining('Incompatible with the published contracts: OrderPaid v1'),
+      })
+
+    const renamed = await event('PaymentReceived', 1, PAID)
+    const failure = {
+      code: 1,
+      error: expect.stringMatching(/exports no event for .*OrderPaid\.v1\.schema\.json/),
+    }
+    expect(await contracts(renamed)).toMatchObject(failure)
+    expect(await contracts(renamed, '--force')).toMatchObject({ code: 0 })
+    expect(await contracts(renamed, '--check')).toMatchObject(failure)
+    for (const name of ['OrderPaid.v1.schema.json', 'OrderPaid.v1.ts'])
+      await rm(join(folder, 'contracts', name))
+    await contracts(renamed)
+    expect(await contracts(renamed, '--check')).toMatchObject({ code: 0 })
+  })
+
+  it('passes a fresh contract with a computed default, and keeps a field that is called `default`', async () => {
+    const { event, contracts, files } = await setUp()
+    const schema = 'z.object({ default: z.string().default(() => crypto.randomUUID()) })'
+    await contracts(await event('OrderPaid', 1, schema))
+    expect(await contracts(await event('OrderPaid', 1, schema), '--check')).toMatchObject({ code: 0 })
+    const { data } = JSON.parse((await files())['OrderPaid.v1.schema.json'] ?? '').properties
+    expect(data.properties).toEqual({ default: { type: 'string' } })
+  })
+
+  it.each([
+    ['z.email()', 'z.email()', 0],
+    ['z.string().email().max(80).optional()', 'z.string().email().max(80).optional()', 0],
+    ['z.base64()', 'z.base64()', 0],
+    ["z.uuid().startsWith('0')", "z.uuid().startsWith('0')", 0],
+    ['z.iso.datetime()', 'z.iso.datetime()', 0],
+    ['z.iso.datetime()', 'z.iso.datetime({ offset: true })', 1],
+    ['z.email()', 'z.email({ pattern: /@/ })', 1],
+    ['z.email({ pattern: /@/ })', 'z.email({ pattern: /@/ })', 1],
+    ['z.email().regex(/a/)', 'z.email().regex(/a/)', 1],
+  ])('if %s was published with other patterns, the check of %s exits with %i', async (before, now, code) => {
+    const { folder, event, contracts } = await setUp()
+    await contracts(await event('OrderPaid', 1, `z.object({ text: ${before} })`))
+    const path = join(folder, 'contracts/OrderPaid.v1.schema.json')
+    const published = await readFile(path, 'utf8')
+    expect(published).toContain('"pattern"')
+    await writeFile(path, published.replaceAll('"pattern": "', '"pattern": "(?:)'))
+    expect(
+      await contracts(await event('OrderPaid', 1, `z.object({ text: ${now} })`), '--check'),
+    ).toMatchObject({
+      code,
+      error: code === 0 ? '' : expect.stringContaining('Incompatible'),
+    })
   })
 
   it('reports missing and edited files with --check, and writes nothing', async () => {
@@ -243,14 +310,13 @@ describe('outbox contracts', () => {
   it('keeps the old version when a new one is added, and exports the newest from the index', async () => {
     const { event, contracts, files } = await setUp()
     await contracts(await event('OrderPaid', 9, PAID))
-    await contracts(await event('OrderLost', 1, PAID))
+    await contracts(await event('OrderPaid', 8, PAID))
     const before = await files()
     const raised = await event('OrderPaid', 10, 'z.object({ total: z.string() })')
     expect(await contracts(raised)).toMatchObject({ code: 0, error: '' })
     const after = await files()
     expect(after).toMatchObject({ ...before, 'index.ts': expect.any(String) })
     expect(after['OrderPaid.v10.ts']).toContain('total: string')
-    expect(after['index.ts']).toContain('from "./OrderLost.v1.js"')
     expect(after['index.ts']).toContain('from "./OrderPaid.v10.js"')
     expect(after['index.ts']).not.toContain('OrderPaid.v9')
     expect(await contracts(raised, '--check')).toMatchObject({ code: 0 })
