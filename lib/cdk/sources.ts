@@ -5,8 +5,12 @@ import { RESERVED_SOURCE, SOURCE_MAX_CHARACTERS } from '../limits.js'
 import { HEARTBEAT } from '../telemetry/names.js'
 import { validationError } from './synth/validation.js'
 
-/** The list goes into the sweeper's variables, which share 4 KB, and into the pattern of EventBridge's archive. */
-const LIST_MAX_BYTES = 1_000
+/** The list goes into a function's variables, which share 4 KB, and into the pattern of EventBridge's archive. */
+export const LIST_MAX_BYTES = 1_000
+
+export function listBytes(sources: readonly string[]): number {
+  return Buffer.byteLength(JSON.stringify(sources))
+}
 
 interface PublishedSources {
   readonly source: string
@@ -14,7 +18,7 @@ interface PublishedSources {
 }
 
 export function validatePublishedSources({ source, additionalSources }: PublishedSources): string[] {
-  const bytes = Buffer.byteLength(JSON.stringify(additionalSources))
+  const bytes = listBytes(additionalSources)
   return [
     ...validatePublishedSource('source', source),
     ...additionalSources.flatMap((each) => {

@@ -1,5 +1,6 @@
-// A consumer misses the events that are published before it is ready for them. So a writer's function is deployed after
-// what the outbox's consumers have in the same template.
+// A consumer misses the events that are published before it is ready for them, and an event is a dead letter if the relay
+// does not know its source yet. So a writer's function is deployed after what the outbox and its consumers have in the
+// same template.
 
 import type { IGrantable } from 'aws-cdk-lib/aws-iam'
 import type { IConstruct } from 'constructs'
@@ -23,6 +24,8 @@ export function deployWriterLast(grantee: IGrantable, outbox: OperatedOutbox): v
     const isHandler = consumers.some(({ handler }) => functionOf(handler) === writer)
     const awaited = consumers.filter(({ handler }) => !isHandler || !writers.has(functionOf(handler)))
     return [
+      outbox.relayFunction,
+      outbox.sweeperFunction,
       ...consumers.flatMap(({ routes, queue }) => [...routes, queuePolicyOf(queue)]),
       ...awaited.flatMap(handlerParts),
     ]

@@ -150,6 +150,7 @@ describe("the relay's environment", () => {
       backoffCapSeconds: 900,
       archiveBucket: undefined,
       metricsByEventType: [],
+      allowedSources: [outbox.source],
     })
   })
 
@@ -175,7 +176,11 @@ describe("the relay's environment", () => {
 
   it('has exactly the variables that the relay reads, if every optional prop is set', () => {
     const environment = variables(
-      setUpOutboxStack({ archive: true, metricsByEventType: ['OrderPaid'] }).template(),
+      setUpOutboxStack({
+        archive: true,
+        metricsByEventType: ['OrderPaid'],
+        additionalSources: ['billing'],
+      }).template(),
       'OutboxRelay',
     )
     expect(Object.keys(environment).toSorted()).toEqual(

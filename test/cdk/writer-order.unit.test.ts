@@ -28,21 +28,27 @@ function setUp(props: TransactionalOutboxProps = {}, context: object = {}) {
   return { stack, outbox, writer, consume }
 }
 
-/** The constructs that a function waits for, apart from roles. `Template` throws on a cycle. */
-function waits(stack: Stack, id: string = 'Writer'): string[] {
+/** What a function waits for, apart from roles and the outbox's own functions. */
+function waits(stack: Stack, id?: string): string[] {
+  return allWaits(stack, id).filter((path) => !/Role|\/(Relay|Sweeper)$/.test(path))
+}
+
+/** The constructs that a function waits for. `Template` throws on a cycle. */
+function allWaits(stack: Stack, id: string = 'Writer'): string[] {
   const { Resources } = Template.fromStack(stack).toJSON()
   const pathOf = (logicalId: string): string =>
     Resources[logicalId].Metadata['aws:cdk:path'].slice(stack.node.path.length + 1).replace(/\/Resource$/, '')
   const own = Object.keys(Resources).find((logicalId) => pathOf(logicalId) === id) ?? expect.unreachable(id)
-  return (Resources[own].DependsOn as string[])
-    .map(pathOf)
-    .filter((path) => !path.includes('Role'))
-    .sort()
+  return (Resources[own].DependsOn as string[]).map(pathOf).sort()
 }
 
 const routeOf = (name: string) => [`Outbox/${name}/Queue/Policy`, `Outbox/${name}/Rule`]
 
 describe('a writer waits for', () => {
+  it('the relay and the sweeper, which must know its sources', () => {
+    expect(allWaits(setUp().stack)).toEqual(expect.arrayContaining(['Outbox/Relay', 'Outbox/Sweeper']))
+  })
+
   it("each consumer's handler, rule and queue policy, also if synth skips validation", () => {
     const { stack, consume } = setUp()
     consume('Audit')

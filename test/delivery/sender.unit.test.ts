@@ -45,6 +45,20 @@ describe('Sender, with an event that can never be delivered', () => {
     expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1']])
   })
 
+  it('rejects an event whose source is not allowed, and sends the others', async () => {
+    const bad = makeRow({ id: 'bad', item: { obSource: 'Shop' } })
+    const { outcomes, destination } = await deliver(
+      [bad, ...makeRows('a')],
+      { answer: accept },
+      { allowedSources: ['billing', 'shop'] },
+    )
+    expect(outcomes.get(bad)).toMatchObject({
+      kind: 'rejected',
+      error: { code: 'UnlistedSource', message: expect.stringContaining('`Shop`') },
+    })
+    expect(destination.calls.map((call) => call.map(idOf))).toEqual([['a1']])
+  })
+
   it('rejects an invalid row even during an outage', async () => {
     const bad = makeRow({ id: 'bad', item: { obDetail: '[]' } })
     const { kinds } = await deliver([bad, ...makeRows('a')], {

@@ -136,20 +136,21 @@ describe('the relay function', () => {
     expect(written).not.toMatch(SECRET)
   })
 
-  it.each(Object.keys(RELAY_VARIABLES).filter((name) => name.startsWith('OUTBOX_') && !/_KEY$/.test(name)))(
-    'fails at start-up with a clear error if %s is missing',
-    async (name) => {
-      vi.stubEnv(name, undefined)
-      await expect(import('../../lambdas/relay.js')).rejects.toMatchObject({
-        name: 'OutboxError',
-        code: 'INVALID_CONFIGURATION',
-        details: { path: name },
-        message: expect.stringMatching(
-          new RegExp(`^Expected the environment variable ${name} to be .*, got nothing`),
-        ),
-      })
-    },
-  )
+  it.each(
+    Object.keys(RELAY_VARIABLES).filter(
+      (name) => name.startsWith('OUTBOX_') && !/_KEY$|_SOURCES?$/.test(name),
+    ),
+  )('fails at start-up with a clear error if %s is missing', async (name) => {
+    vi.stubEnv(name, undefined)
+    await expect(import('../../lambdas/relay.js')).rejects.toMatchObject({
+      name: 'OutboxError',
+      code: 'INVALID_CONFIGURATION',
+      details: { path: name },
+      message: expect.stringMatching(
+        new RegExp(`^Expected the environment variable ${name} to be .*, got nothing`),
+      ),
+    })
+  })
 
   it.each([
     ['OUTBOX_RETENTION_SECONDS', 'a week', 'a positive integer'],

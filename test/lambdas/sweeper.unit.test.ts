@@ -195,7 +195,7 @@ describe('the sweeper function', () => {
 
   it.each(
     Object.keys(SWEEPER_VARIABLES).filter(
-      (name) => name.startsWith('OUTBOX_') && !/_KEY$|_RATE$|_BACKOFF_/.test(name),
+      (name) => name.startsWith('OUTBOX_') && !/_KEY$|_RATE$|_BACKOFF_|_SOURCES?$/.test(name),
     ),
   )('fails at start-up with a clear error if %s is missing', async (name) => {
     vi.stubEnv(name, undefined)

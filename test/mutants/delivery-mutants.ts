@@ -3,6 +3,13 @@ import type { Mutant } from './mutated-copy.js'
 /** The safeguards of the way from the table to the bus. */
 export const DELIVERY_MUTANTS: readonly Mutant[] = [
   {
+    without: 'the dead letter for a source that is neither listed nor consumed',
+    file: 'lib/delivery/unlisted-source.ts',
+    text: 'allowed.includes(source)',
+    instead: 'true',
+    killedBy: 'test/delivery/sender.unit.test.ts',
+  },
+  {
     without: 'requiring a successful call before a failure counts',
     file: 'lib/delivery/call.ts',
     text: 'const isEventsFault = isBusUp || wasBusUp',

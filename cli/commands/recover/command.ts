@@ -14,11 +14,12 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
     .description(
       'Brings back what a deployment left behind. Without --from, it sends a consumer the events that EventBridge could not deliver to it.',
     )
-    .argument('[consumer]', "the consumer's name; leave it out for a former table or source")
+    .argument('[consumer]', "the consumer's name; leave it out for a former table or a source")
     .option(
       '--from <name>',
-      'a former queue, bucket, inbox, table or source, as `outbox doctor` names it',
-      tidy,
+      'a former queue, bucket, inbox, table or source, as `outbox doctor` names it, or source:<name> for any unlisted source',
+      // A space at its end may be what is wrong with a source.
+      (text: string) => (text.startsWith('source:') ? text : tidy(text)),
     )
     .option(
       '--include-old',

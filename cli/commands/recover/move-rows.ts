@@ -1,7 +1,9 @@
-// Brings back the events of a former table or a former source. Each becomes a row that today's outbox delivers.
+// Brings back the events of a former table, or of a former or unlisted source. Each becomes a row that today's outbox
+// delivers.
 
 import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { UNLISTED_SOURCE } from '../../../lib/delivery/unlisted-source.js'
 import { ENVIRONMENT } from '../../../lib/environment.js'
 import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import {
@@ -15,6 +17,7 @@ import {
   shardOf,
 } from '../../../lib/store/row.js'
 import { inEventOrder } from '../../../lib/store/scan-rows.js'
+import type { Clock } from '../../../lib/util/clock.js'
 import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
@@ -29,8 +32,10 @@ import {
   type RowTable,
 } from '../shared/leftovers/former-rows.js'
 import type { Leftover } from '../shared/leftovers/leftover.js'
+import { deleteNotices } from '../shared/rows/notices.js'
 import type { AssertPaused } from './paused-delivery.js'
 import type { Tally } from './tally.js'
+import type { ChooseSource } from './unlisted-source.js'
 
 type Item = Record<string, unknown>
 type Writes = NonNullable<TransactWriteCommand['input']['TransactItems']>
@@ -40,9 +45,12 @@ interface RowMove extends Pick<Feedback, 'isInterrupted'> {
   readonly outbox: OutboxResources
   readonly leftover: Leftover
   readonly now: number
+  readonly clock: Clock
   readonly tally: Tally
   /** Only while no worker can run. */
   readonly assertPaused?: AssertPaused
+  /** @default - today's default source */
+  readonly chooseSource?: ChooseSource
 }
 
 export interface FormerRows {
@@ -60,6 +68,8 @@ export async function findRows(
   if (leftover.kind === 'source') {
     // In this order, a row that is published meanwhile is still found.
     const waiting = await findWaitingRows(clients, outbox, leftover)
+    // What has gone out under such a source may have reached those whom it was meant for.
+    if (leftover.wasNeverDefault) return { table: outbox, keys: waiting.keys }
     const sent = await findSentRows(clients, outbox, leftover)
     return { table: outbox, keys: inEventOrder([...waiting.keys, ...sent.keys]) }
   }
@@ -73,8 +83,9 @@ const ROWS_PER_CHECK = 50
 
 /** One row at a time, so that the relay sees an aggregate's events in order. @throws CliError, the SDK's error */
 export async function moveRows(move: RowMove, { table, keys }: FormerRows): Promise<void> {
-  const { clients, leftover, tally, isInterrupted, assertPaused } = move
-  const region = await clients.region()
+  const { clients, outbox, leftover, tally, clock, isInterrupted, assertPaused } = move
+  const place = { region: await clients.region(), caller: await clients.caller() }
+  const redriven: { key: RowKey; diedAt: string }[] = []
   for (const [index, key] of keys.entries()) {
     if (isInterrupted()) break
     if (index % ROWS_PER_CHECK === 0) await assertPaused?.()
@@ -82,7 +93,7 @@ export async function moveRows(move: RowMove, { table, keys }: FormerRows): Prom
     if (row === undefined || (leftover.kind === 'source' && row[ATTRIBUTE.source] !== leftover.address))
       continue
     const TransactItems =
-      leftover.kind === 'source' ? withNewSource(move, key, row, region) : intoNewTable(move, key, row, table)
+      leftover.kind === 'source' ? withNewSource(move, key, row, place) : intoNewTable(move, key, row, table)
     if (typeof TransactItems === 'string') {
       tally.leave(TransactItems)
       continue
@@ -93,8 +104,17 @@ export async function moveRows(move: RowMove, { table, keys }: FormerRows): Prom
       refusal = await write(clients, TransactItems.slice(1))
     if (refusal === undefined) tally.move()
     else tally.leave('its row has just changed. Run the command again')
+    if (refusal === undefined && leftover.kind === 'source' && hasDiedOfSource(row))
+      redriven.push({ key, diedAt: String(row[ATTRIBUTE.diedAt]) })
   }
+  const { deadLetterQueueUrl } = outbox
+  if (redriven.length > 0 && deadLetterQueueUrl !== undefined)
+    await deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, redriven, { clock })
   await assertPaused?.()
+}
+
+function hasDiedOfSource(row: Item): boolean {
+  return row[ATTRIBUTE.status] === 'DEAD' && String(row[ATTRIBUTE.error]).startsWith(`${UNLISTED_SOURCE}:`)
 }
 
 /** @returns the first write's code, if DynamoDB cancels the transaction */
@@ -141,14 +161,15 @@ function intoNewTable(
 }
 
 /**
- * A row that went out under the former source starts again. A scheduled or dead one gets a new fence, which voids any earlier
- * read. One that is due keeps its fence and so its place, because the relay sends only a row that has its stream record's.
+ * A row that went out under the former source starts again, and so does one that is dead because of its source. A scheduled
+ * or any other dead one gets a new fence, which voids any earlier read. One that is due keeps its fence and so its place,
+ * because the relay sends only a row that has its stream record's.
  */
 function withNewSource(
-  { outbox, now, assertPaused }: RowMove,
+  { outbox, now, assertPaused, chooseSource }: RowMove,
   key: RowKey,
   row: Item,
-  region: string,
+  { region, caller }: { readonly region: string; readonly caller: string },
 ): Writes | string {
   const identity = rowIdentity(key)
   if (identity === undefined) return 'it is not an outbox row'
@@ -157,9 +178,17 @@ function withNewSource(
   const isDue = status === 'PENDING' && ownerOf(String(row[ATTRIBUTE.shard])) !== OWNER.schedule
   if (isDue && assertPaused === undefined)
     return `it is being delivered. Run the command again after ${inlineCommand('pause')}, or once it is published`
+  const choice = chooseSource?.(String(row[ATTRIBUTE.type])) ?? {
+    source: outbox.environment[ENVIRONMENT.source],
+  }
+  if ('refusal' in choice) return choice.refusal
+  const redrive = hasDiedOfSource(row) && {
+    [ATTRIBUTE.redrivenAt]: new Date(now).toISOString(),
+    [ATTRIBUTE.redrivenBy]: caller,
+  }
   const { [ATTRIBUTE.publishedAt]: _, ...attributes } = attributesOf(row)
   const state =
-    status === 'PUBLISHED'
+    status === 'PUBLISHED' || redrive
       ? {
           [ATTRIBUTE.status]: 'PENDING',
           [ATTRIBUTE.shard]: shardKey(
@@ -171,7 +200,7 @@ function withNewSource(
           ...Object.fromEntries(TRIES.map((name) => [name, undefined])),
         }
       : { [ATTRIBUTE.due]: isDue ? due : newFence(fenceTime(due)) }
-  const next = { ...attributes, ...state, [ATTRIBUTE.source]: outbox.environment[ENVIRONMENT.source] }
+  const next = { ...attributes, ...state, ...redrive, [ATTRIBUTE.source]: choice.source }
   const Item = Object.fromEntries(Object.entries(next).filter(([, value]) => value !== undefined))
   return [
     {

@@ -1,5 +1,6 @@
 import { PutCommand, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import { uuidv7, V7Generator } from 'uuidv7'
+import { ENVIRONMENT } from '../../../lib/environment.js'
 import { metadataIn, standardDetail } from '../../../lib/event/detail.js'
 import { ATTRIBUTE, OWNER } from '../../../lib/store/layout.js'
 import { keyAttributes, newFence, type RowKey, rowKey, shardKey, shardOf } from '../../../lib/store/row.js'
@@ -30,9 +31,8 @@ interface Model {
   readonly detail: Detail
 }
 
-/** The event to copy if the app has published nothing yet. No rule is written for it. */
-const SAMPLE: Model = {
-  source: 'outbox.console',
+/** The event to copy if the app has published nothing yet. No rule is written for its type. */
+const SAMPLE: Omit<Model, 'source'> = {
   type: 'Sample',
   aggregateType: 'Sample',
   detail: { metadata: { eventId: '', schemaVersion: 1 }, data: {} },
@@ -125,7 +125,8 @@ export class Poison {
   async #read(outbox: OutboxResources, model: RowKey | undefined): Promise<Model> {
     const item = model === undefined ? undefined : await readItem(this.#clients, outbox, model)
     const detail = detailOf(item?.[ATTRIBUTE.detail])
-    if (item === undefined || detail === undefined) return SAMPLE
+    if (item === undefined || detail === undefined)
+      return { ...SAMPLE, source: String(outbox.environment[ENVIRONMENT.source]) }
     return {
       source: String(item[ATTRIBUTE.source]),
       type: String(item[ATTRIBUTE.type]),

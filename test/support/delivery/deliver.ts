@@ -24,6 +24,7 @@ export interface RunOptions {
   readonly retryFor?: number
   /** Milliseconds from the start. */
   readonly sendFor?: number
+  readonly allowedSources?: readonly string[]
 }
 
 /** Delivers the rows to a destination that follows the script. */
@@ -36,6 +37,7 @@ export async function deliver(
     clock = new FakeClock(),
     retryFor = 20_000,
     sendFor = 50_000,
+    allowedSources,
   }: RunOptions = {},
 ): Promise<Run> {
   const requests: string[] = []
@@ -57,6 +59,7 @@ export async function deliver(
     strictOrder,
     followers,
     callTimeout: CALL_TIMEOUT,
+    allowedSources,
   })
   const start = clock.now()
   const result = await sender.deliver(rows, {

@@ -11,6 +11,8 @@ export const RELAY_VARIABLES: Readonly<Record<string, string>> = {
   [ENVIRONMENT.deadLetterQueueUrl]: 'https://sqs.eu-west-1.amazonaws.com/111122223333/dead-letters',
   [ENVIRONMENT.retentionSeconds]: '604800',
   [ENVIRONMENT.strictOrder]: 'false',
+  [ENVIRONMENT.source]: 'shop',
+  [ENVIRONMENT.consumedSources]: '[]',
   AWS_REGION: 'eu-west-1',
   AWS_ACCESS_KEY_ID: 'test',
   AWS_SECRET_ACCESS_KEY: 'test',

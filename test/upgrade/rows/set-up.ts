@@ -40,12 +40,12 @@ export async function setUpOutboxes(): Promise<OutboxesSetup> {
   // The tests invoke the sweeper themselves.
   const sweeper = { interval: Duration.hours(1) }
   const sorted = new TransactionalOutbox(stack, 'Sorted', {
-    source: 'shop',
+    source: 'recorded',
     sweeper,
     ttlAttribute: 'expiresAt',
   })
   const unsorted = new TransactionalOutbox(stack, 'Unsorted', {
-    source: 'shop',
+    source: 'recorded',
     sweeper,
     keys: { partitionKey: 'Id' },
     ttlAttribute: 'ttl',

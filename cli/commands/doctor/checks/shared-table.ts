@@ -1,6 +1,6 @@
 // Finds two ways to lose events in a table that several apps share. No app's synth can see them.
 
-import { isRelayMapping, listMappings } from '../../shared/aws/mappings.js'
+import { listRelayNames } from '../../shared/aws/mappings.js'
 import { describeNamesakes, RENAME_NAMESAKE } from '../../shared/consumers/namesakes.js'
 import { type Check, problem } from '../check.js'
 import type { ConsumerContext } from '../context.js'
@@ -12,10 +12,7 @@ export const otherOutboxes: Check = {
     // The check `table` says why it cannot be read.
     const { LatestStreamArn: EventSourceArn } = (await table().catch(() => undefined)) ?? {}
     if (EventSourceArn === undefined) return []
-    const relays = (await listMappings(clients, { EventSourceArn }))
-      .filter((mapping) => mapping.State !== 'Deleting' && isRelayMapping(mapping))
-      .map(({ FunctionArn = '' }) => FunctionArn.split(':')[6])
-    const names = [...new Set(relays)].sort()
+    const names = await listRelayNames(clients, EventSourceArn)
     if (names.length < 2) return []
     return problem(
       `The table has ${names.length} outboxes, and each can send another's events to its own bus. Their relays are ${names.join(' and ')}`,

@@ -70,3 +70,11 @@ export async function findRelayMapping(
   const others = await listMappings(clients, { FunctionName })
   return others.find(({ State }) => State !== 'Disabled') ?? others[0]
 }
+
+/** The relays that read a table's stream, also paused ones. @throws the SDK's error */
+export async function listRelayNames(clients: AwsClients, EventSourceArn: string): Promise<string[]> {
+  const relays = (await listMappings(clients, { EventSourceArn }))
+    .filter((mapping) => mapping.State !== 'Deleting' && isRelayMapping(mapping))
+    .map(({ FunctionArn = '' }) => FunctionArn.split(':')[6] ?? '')
+  return [...new Set(relays)].sort()
+}

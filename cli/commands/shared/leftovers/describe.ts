@@ -15,9 +15,9 @@ const ITEM: Readonly<Record<Kind, string>> = {
 }
 
 /** For example `the former queue Shop-Books-1A2B`. */
-export function leftoverText({ kind, name, address }: Leftover): string {
+export function leftoverText({ kind, name, address, wasNeverDefault }: Leftover): string {
   if (kind === 'inbox') return `the former inbox ${name.slice('inbox:'.length)}`
-  if (kind === 'source') return `the former source ${address}`
+  if (kind === 'source') return `the ${wasNeverDefault ? 'unlisted' : 'former'} source ${address}`
   return `the former ${kind === 'notices' ? 'queue of notices' : kind} ${name}`
 }
 

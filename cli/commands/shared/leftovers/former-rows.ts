@@ -107,7 +107,7 @@ async function findRows(
   return { keys: inEventOrder(keys), isComplete }
 }
 
-/** The unpublished rows that would go out under a former source. @throws the SDK's error */
+/** The unpublished rows that have a former or unlisted source. @throws the SDK's error */
 export async function findWaitingRows(
   clients: AwsClients,
   outbox: OutboxResources,

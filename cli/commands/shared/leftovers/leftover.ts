@@ -42,6 +42,8 @@ export interface Leftover {
   readonly inboxes?: { readonly former: InboxTable; readonly current: InboxTable }
   /** Only for a table: the names that today's default source had while the outbox used that table. */
   readonly sources?: readonly string[]
+  /** Only for a source that the user has named, and that no deployment left behind. */
+  readonly wasNeverDefault?: true
 }
 
 /**

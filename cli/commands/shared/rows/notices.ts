@@ -57,7 +57,7 @@ export async function findNotice(
 export async function deleteNotices(
   clients: AwsClients,
   outbox: OutboxResources & { readonly deadLetterQueueUrl: string },
-  rows: readonly SelectedRow[],
+  rows: readonly Pick<SelectedRow, 'key' | 'diedAt'>[],
   timing: { readonly clock: Clock; readonly waits?: boolean },
 ): Promise<Browsed> {
   const wanted = new Set(

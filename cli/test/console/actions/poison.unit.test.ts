@@ -10,7 +10,12 @@ import { Poison } from '../../../console/actions/poison.js'
 /** The local cloud's time after a skip. */
 const NOW = Date.now() + 7 * 86_400_000
 
-const outbox = { tableName: 't', keys: { partitionKey: 'pk', sortKey: 'sk' }, ttlAttribute: 'ttl' }
+const outbox = {
+  tableName: 't',
+  keys: { partitionKey: 'pk', sortKey: 'sk' },
+  ttlAttribute: 'ttl',
+  environment: { OUTBOX_SOURCE: 'shop' },
+}
 
 it.each([
   [
@@ -29,7 +34,8 @@ it.each([
   expect(await new Poison(clients, () => NOW).send(outbox as OutboxResources, model)).toContain(
     `${type} was entered by hand`,
   )
-  const { obDetail: entered } = table.commandCalls(PutCommand)[0]?.args[0].input.Item ?? {}
+  const { obDetail: entered, obSource } = table.commandCalls(PutCommand)[0]?.args[0].input.Item ?? {}
+  expect(obSource).toBe('shop')
   expect(() => JSON.parse(entered)).toThrow(SyntaxError)
   expect(eventTime(JSON.parse(`${entered}}`).metadata.eventId)).toBe(NOW)
 })

@@ -256,11 +256,11 @@ it('says that its counts may be old when a queue cannot be read, and retries', a
   await page.getByText('Live', { exact: true }).waitFor()
 })
 
-function outboxOf(source: string): Outbox {
+function createOutbox(): Outbox {
   const client = new DynamoDBClient(cloud.clientConfig)
   return new Outbox({
     tableName: cloud.physicalId('Orders/Outbox/Table'),
-    source,
+    source: 'orders',
     client,
     clock: cloud.clock,
   })
@@ -274,7 +274,7 @@ it('follows a bare event, which has no ID, to its consumer', async () => {
     shape: 'bare',
     schema,
   })
-  await outboxOf('orders').transact((tx) =>
+  await createOutbox().transact((tx) =>
     tx.publish(cancelled.create({ aggregateId: '1', data: { text: 'a' } })),
   )
   await newest().filter({ hasText: 'Ping/1' }).getByRole('button').click()
@@ -287,7 +287,7 @@ it('shows a character that would reverse the text as an escape, and still finds 
   const [text, shown] = ['a\u202ebc', 'a\\u202ebc']
   const schema = z.object({ text: z.string() })
   const turned = defineEvent('Turned', { version: 1, aggregateType: 'Note', schema })
-  await outboxOf('test').transact((tx) => tx.publish(turned.create({ aggregateId: text, data: { text } })))
+  await createOutbox().transact((tx) => tx.publish(turned.create({ aggregateId: text, data: { text } })))
   await newest().getByRole('button', { name: 'Turned' }).click()
   expect(await newest().locator('.aggregate').innerText()).toBe(`Note/${shown}`)
   expect(await newest().locator('.aggregate').getAttribute('title')).toBe(`Note/${shown}`)
@@ -299,7 +299,7 @@ it('shows a character that would reverse the text as an escape, and still finds 
 })
 
 it('shows markup in an event as text', async () => {
-  const outbox = outboxOf('test')
+  const outbox = createOutbox()
   const noted = defineEvent(MARKUP, {
     version: 1,
     aggregateType: 'Note',
