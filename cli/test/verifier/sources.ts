@@ -61,11 +61,14 @@ export async function testSeveralSources(props: TransactionalOutboxProps): Promi
   }
 
   it('fails for an unlisted source that no consumer takes, if one handles the type', async () => {
-    const unhandled = orderEvent('Counted', 'internal').create({ aggregateId: 'other', data: {} })
+    const unhandled = orderEvent('Counted', 'carrier').create({ aggregateId: 'other', data: {} })
     await publish(change('shop', 'first'), unhandled)
     expect(await verify()).toMatchObject({ code: 0, complete: true, foreignConsumers: ['Tracking'] })
 
+    // Otherwise the event would be a dead letter.
+    await deploy({ additionalSources: ['billing', 'mistyped'] })
     await publish(change('mistyped', 'first'))
+    await deploy(BEFORE)
     const error = /A consumer handles Changed, but .* the unlisted source mistyped/
     expect(await verify()).toMatchObject({
       code: 1,

@@ -11,6 +11,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
+import { editRow } from '../../../../test/support/cloud/rows.js'
 import { thingHappened } from '../../../../test/support/events.js'
 import { addFunction, signIn } from '../set-up.js'
 import { skipWaits } from '../skip-waits.js'
@@ -204,7 +205,7 @@ it("fails for an unreadable consumer of the events' source, even if it takes non
 })
 
 it("erases what it can, and fails if it cannot list one of the app's stacks", async () => {
-  await publish('renamed', 'old-shop')
+  await editRow({ documents, tableName }, await publish('renamed', listedSource), { obSource: 'old-shop' })
   expect(await run('erase Thing/renamed --yes', 'Shop/Eraser')).toMatchObject({
     code: 1,
     nothingFound: false,

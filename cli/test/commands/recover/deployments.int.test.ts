@@ -322,29 +322,37 @@ it('recovers an event that was handled under a former name only after that inbox
   expect([await handled('a'), await handled('unhandled')]).toEqual([[1, 2, 3, 4, 5, 6, 7], [1]])
 })
 
-it('finds the scheduled events of a former source, before and after they went out', async () => {
-  await publish('shop', eventOf('soon', undefined, 2), eventOf('later', undefined, 12))
+it('finds the scheduled events of a former source, whether they went out, are dead or still wait', async () => {
+  await publish(
+    'shop',
+    eventOf('soon', undefined, 2),
+    eventOf('dead', undefined, 13),
+    eventOf('later', undefined, 30),
+  )
   await deploy({ id: 'Ledger', source: 'store', teamSource: 'shop' })
   expect(await doctor()).toMatchObject({
     code: 1,
     findings: [
-      { leftover: { name: 'source:shop', count: 2 } },
+      { leftover: { name: 'source:shop', count: 3 } },
       {
         what: 'Mail still listens to the former source shop, so it gets no new events',
         mend: expect.stringMatching(/ignore this until \d{4}-/),
       },
     ],
   })
-  await deploy({ id: 'Ledger', source: 'store' })
+  // The outbox sends the former source for as long as a consumer takes it.
   await cloud.clock.advance('8m')
+  await deploy({ id: 'Ledger', source: 'store' })
+  await cloud.clock.advance('11m')
   expect(await handled('soon')).toEqual([])
 
   const { findings } = await doctor('Recoverer')
   expect(findings).toMatchObject([
-    { leftover: { count: 2 }, mend: expect.not.stringContaining('grantRecover') },
+    { what: '1 event is dead' },
+    { leftover: { count: 3 }, mend: expect.not.stringContaining('grantRecover') },
   ])
-  await follow(findings, '10m')
-  expect([await handled('soon'), await handled('later')].map(({ length }) => length)).toEqual([1, 1])
+  await follow(findings.slice(1), '17m')
+  for (const id of ['soon', 'dead', 'later']) expect(await handled(id), id).toHaveLength(1)
   expect((await doctor('Recoverer')).code).toBe(0)
 })
 
