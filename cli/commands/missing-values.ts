@@ -8,12 +8,12 @@ const BUILT_IN: readonly string[] = ['-h', '--']
 /** This includes a mistyped flag, such as `--dryrun`. */
 const LONG_FLAG = /^--[a-z][\w-]*$/i
 
-/** An empty value means no sort key, the default endpoint, or for `replay` a consumer that is found on the bus. */
-const MAY_BE_EMPTY: readonly (string | undefined)[] = ['--sort-key', '--endpoint-url', '--consumer-stack']
+/** An empty value means the default endpoint, or for `replay` a consumer that is found on the bus. */
+const MAY_BE_EMPTY: readonly (string | undefined)[] = ['--endpoint-url', '--consumer-stack']
 
 /**
  * Makes it a usage error if a flag's value is empty, or another flag stands in its place, for the command and its subcommands.
- * Commander takes any word as the value. With an unset shell variable, `--bus $BUS --dry-run` would be no dry run.
+ * Commander takes any word as the value. With an unset shell variable, `--outbox $NAME --dry-run` would be no dry run.
  *
  * @param args the command line, which shows whether a value was attached with `=`
  */

@@ -11,13 +11,9 @@ const VALUES = `## How values are read
 - Repeat \`--type\` or \`--error\` to match any of the values, and \`--context\` to match all of them.
 - \`--since\` and \`--until\` take a date in UTC, a time with \`Z\` or an offset, or an age such as \`90m\`. \`--until\` is exclusive.`
 
-const WITHOUT_STACK = `The Region comes from \`--region\`, then \`AWS_REGION\`, then the profile. \`--local\` never uses your AWS credentials.
+const WHICH_OUTBOX = `The Region comes from \`--region\`, then \`AWS_REGION\`, then the profile. \`--local\` never uses your AWS credentials.
 
-Without a stack, name the resources with \`--table\` and the flags after it:
-
-- For a custom event bus, \`--bus\` needs the full ARN.
-- Give the outbox's full name in \`--outbox\` or \`OUTBOX_NAME\`, because the archive and the history of replays are stored under it.
-- Without \`dynamodb:DescribeTable\`, the command cannot check the key names, and exits with 1, because wrong ones make the outbox look empty.`
+Some commands also take \`--table\`, for [a table whose stack is gone](../cli.md#a-table-whose-stack-is-gone).`
 
 const EXIT_CODES = `## Exit codes
 
@@ -57,7 +53,7 @@ export async function commandsPage(): Promise<string> {
     '## Which outbox',
     'All commands except `contracts`, `local` and `accept` take these flags. Usually you need only `--stack`.',
     table('flag', shared.map(flagRow)),
-    WITHOUT_STACK,
+    WHICH_OUTBOX,
     VALUES,
     EXIT_CODES,
     ...leaves(program).flatMap((command) => [`## ${nameOf(command)}`, commandBlock(command, shared)]),

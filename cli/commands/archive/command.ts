@@ -37,7 +37,7 @@ function lsCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: C
     'Lists the objects, by the hour in which their events occurred.',
   )
   withRangeOptions(command.optionsGroup('Which objects:'), clock)
-  return withOperateOptions(withBucket(command)).action(async (options: LsOptions) => {
+  return withArchiveOptions(command).action(async (options: LsOptions) => {
     refuseEmptyRange(command, options)
     ended(await listArchive(options, terminal))
   })
@@ -51,18 +51,27 @@ function catCommand(terminal: Terminal, ended: (code: ExitCode) => void, clock: 
     '--skip-malformed',
     'skip invalid lines instead of stopping at the first one',
   )
-  return withOperateOptions(withBucket(command)).action(async (options: CatOptions) => {
+  return withArchiveOptions(command).action(async (options: CatOptions) => {
     refuseEmptyRange(command, options)
     ended(await printArchive(options, terminal))
   })
 }
 
-function withBucket(command: Command): Command {
-  return command.option(
+function withArchiveOptions(command: Command): Command {
+  command.option(
     '--bucket <name>',
     "the bucket of an archive that was switched off (default: the sweeper's bucket)",
     bucketArgument,
   )
+  return withOperateOptions(command, 'insteadOfStack').hook('preAction', () => {
+    const { table, bucket, outbox } = command.opts<ArchiveOptions>()
+    // With a guessed name, the archive would look empty.
+    if (table !== undefined && (bucket === undefined || outbox === undefined))
+      command.error(
+        "error: --table needs --bucket and --outbox, because a table does not know its archive. The outbox's full name is its folder in the bucket",
+        { exitCode: EXIT_CODE.usage },
+      )
+  })
 }
 
 /** Imports lazily, because loading the SDK's clients would slow down every other command. */
@@ -70,15 +79,10 @@ export async function listArchive(options: LsOptions, terminal: Terminal): Promi
   const { withOutbox } = await import('../shared/with-outbox.js')
   const { listObjects } = await import('./archive.js')
   const { listingReport } = await import('./report.js')
-  return withOutbox(
-    options,
-    terminal,
-    async (clients, outbox) => {
-      const code = await runQuery(listObjects(clients, outbox, options), listingReport, options, terminal)
-      return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
-    },
-    { usesKeys: false },
-  )
+  return withOutbox(options, terminal, async (clients, outbox) => {
+    const code = await runQuery(listObjects(clients, outbox, options), listingReport, options, terminal)
+    return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
+  })
 }
 
 /** Prints each event as it is read, so no report follows. */
@@ -86,15 +90,10 @@ export async function printArchive(options: CatOptions, terminal: Terminal): Pro
   const { withOutbox } = await import('../shared/with-outbox.js')
   const { readEvents } = await import('./archive.js')
   const print = (event: object): void => terminal.out(jsonText(event))
-  return withOutbox(
-    options,
-    terminal,
-    async (clients, outbox, resolved) => {
-      const code = await runQuery(readEvents(clients, outbox, resolved, print), () => [], options, terminal)
-      return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
-    },
-    { usesKeys: false },
-  )
+  return withOutbox(options, terminal, async (clients, outbox, resolved) => {
+    const code = await runQuery(readEvents(clients, outbox, resolved, print), () => [], options, terminal)
+    return (await reportDeletedEvents(clients, outbox, options, terminal)) ?? code
+  })
 }
 
 /** Both commands show what is left of their range, and then fail if a part of it is gone. */

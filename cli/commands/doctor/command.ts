@@ -14,6 +14,7 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
         'also search this stack for what its deployments left behind',
         stackArgument,
       ),
+    'alsoWithStack',
   ).action(async (options: ConsumerOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
@@ -31,7 +32,6 @@ export function doctorCommand(terminal: Terminal, ended: (code: ExitCode) => voi
             terminal,
           ),
         {
-          usesKeys: false,
           withoutOutbox: (clients, stack) =>
             runQuery(
               { select: (feedback) => diagnoseConsumers(clients, stack, options, feedback) },

@@ -79,7 +79,7 @@ async function eraseConsumers(
 type Work = () => Promise<readonly Finding[]>
 
 /** Erases one place. An error or an interruption becomes a gap, so the other places and aggregates keep their results. */
-async function runStep(
+export async function runStep(
   context: Context,
   found: readonly Finding[],
   work: Work,

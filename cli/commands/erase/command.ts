@@ -7,19 +7,6 @@ import { EXIT_CODE, type ExitCode, type Terminal } from '../terminal.js'
 import { timeArgument } from '../time-argument.js'
 import type { EraseOptions } from './options.js'
 
-/** Only the stack knows the archive and the source, and a part from elsewhere may not belong to them. */
-const OVERRIDES: readonly string[] = [
-  'table',
-  'partitionKey',
-  'sortKey',
-  'ttlAttribute',
-  'bus',
-  'deadLetterQueue',
-  'redriveQueue',
-  'relayFailureQueue',
-  'relayMapping',
-]
-
 /** `outbox erase`: removes aggregates' events from every place that lets us. */
 export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   const command = new Command('erase')
@@ -42,35 +29,40 @@ export function eraseCommand(terminal: Terminal, ended: (code: ExitCode) => void
     )
     .option('--dry-run', 'show what would be erased, and change nothing')
     .option('--yes', 'do not ask for confirmation')
-  const overrides = withOperateOptions(command).options.filter((one) =>
-    OVERRIDES.includes(one.attributeName()),
+  return withOperateOptions(command, 'insteadOfStack').action(
+    async (given: readonly AggregateName[], options: EraseOptions) => {
+      // Imported lazily, because loading the SDK's clients would slow down every other command.
+      const { findOverlongName } = await import('./similar-names.js')
+      const problem = findOverlongName(given) ?? usageError(options)
+      if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
+      const { withOutbox } = await import('../shared/with-outbox.js')
+      const { erase } = await import('./erase.js')
+      const { eraseInTable } = await import('./erase-in-table.js')
+      const { createPrinter } = await import('./report.js')
+      const { isSameAggregate } = await import('./whose-letters.js')
+      const aggregates = given.filter(
+        (name, at) => given.findIndex((one) => isSameAggregate(one, name)) === at,
+      )
+      // `withOutbox` must not resolve a name with several slashes. It picks the split that has rows, so a second run
+      // could erase another aggregate.
+      ended(
+        await withOutbox(options, terminal, (clients, outbox) => {
+          const context = { clients, outbox, options, clock: systemClock }
+          const printer = createPrinter(context)
+          return options.table === undefined
+            ? runChange(erase(context, aggregates), printer, options, terminal)
+            : runChange(eraseInTable(context, aggregates), printer, options, terminal)
+        }),
+      )
+    },
   )
-  for (const option of overrides) option.hideHelp()
-  return command.action(async (aggregates: readonly AggregateName[], options: EraseOptions) => {
-    // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { findOverlongName } = await import('./similar-names.js')
-    const problem =
-      findOverlongName(aggregates) ??
-      usageError(options, overrides.find((one) => one.attributeName() in options)?.long)
-    if (problem !== undefined) command.error(`error: ${problem}`, { exitCode: EXIT_CODE.usage })
-    const { withOutbox } = await import('../shared/with-outbox.js')
-    const { erase } = await import('./erase.js')
-    const { createPrinter } = await import('./report.js')
-    // `withOutbox` must not resolve a name with several slashes. It picks the split that has rows, so a second run
-    // could erase another aggregate.
-    ended(
-      await withOutbox(options, terminal, (clients, outbox) => {
-        const context = { clients, outbox, options, clock: systemClock }
-        return runChange(erase(context, aggregates), createPrinter(context), options, terminal)
-      }),
-    )
-  })
 }
 
-function usageError({ stack, local, archiveSince }: EraseOptions, override?: string): string | undefined {
-  const why = "only the stack knows all of the outbox's places"
-  if (override !== undefined) return `${override} does not work with erase, because ${why}. Use only --stack`
-  if (stack === undefined && local === undefined) return `erase needs --stack, because ${why}`
+function usageError({ stack, table, local, archiveSince }: EraseOptions): string | undefined {
+  if ((stack ?? table ?? local) === undefined)
+    return "erase needs --stack, because only the stack knows all of the outbox's places. If the stack is gone, use --table"
+  if (table !== undefined && archiveSince !== undefined)
+    return '--archive-since needs --stack, because --table reaches no archive'
   return archiveSince !== undefined && Date.parse(archiveSince) > systemClock.now()
     ? '--archive-since is in the future, so nothing would be searched. Give a time before the first event'
     : undefined

@@ -137,7 +137,8 @@ async function readStates(
 }
 
 /** Predicts the condition of `deleteUnlessCopied`, for the plan. */
-function isBeingCopied(row: StoredRow | undefined, { clock }: Context): boolean {
+function isBeingCopied(row: StoredRow | undefined, { clock, options }: Context): boolean {
+  if (options.table !== undefined) return false
   const owner = ownerOf(String(row?.[ATTRIBUTE.shard]))
   const isDue = String(row?.[ATTRIBUTE.due]) < dueBy(clock.now() + CLOCK_SLACK)
   return owner === OWNER.notice || (owner === OWNER.archive && isDue)
@@ -146,32 +147,36 @@ function isBeingCopied(row: StoredRow | undefined, { clock }: Context): boolean 
 /**
  * Leaves a row that a worker may have read for the archive or a notice. The copy could be written after this run, and
  * the row is the next run's only sign of the copy. A row that has just been published stays for the same reason.
+ * With `--table` there is no condition, because no worker is left, and such a row would stay forever.
  *
  * @returns whether the row is gone
  */
 async function deleteUnlessCopied(
-  { clients, outbox, clock }: Context,
+  { clients, outbox, options, clock }: Context,
   row: RowIdentity,
   wasPublished: boolean,
 ): Promise<boolean> {
   const copied = 'begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon)'
+  const condition = {
+    ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
+    ExpressionAttributeNames: {
+      '#shard': ATTRIBUTE.shard,
+      '#due': ATTRIBUTE.due,
+      '#status': ATTRIBUTE.status,
+    },
+    ExpressionAttributeValues: {
+      ':published': 'PUBLISHED',
+      ':notice': `${OWNER.notice}#`,
+      ':archive': `${OWNER.archive}#`,
+      ':soon': dueBy(clock.now() + CLOCK_SLACK),
+    },
+  }
   try {
     await clients.documents.send(
       new DeleteCommand({
         TableName: outbox.tableName,
         Key: keyAttributes(rowKey(row, outbox.keys), outbox.keys),
-        ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
-        ExpressionAttributeNames: {
-          '#shard': ATTRIBUTE.shard,
-          '#due': ATTRIBUTE.due,
-          '#status': ATTRIBUTE.status,
-        },
-        ExpressionAttributeValues: {
-          ':published': 'PUBLISHED',
-          ':notice': `${OWNER.notice}#`,
-          ':archive': `${OWNER.archive}#`,
-          ':soon': dueBy(clock.now() + CLOCK_SLACK),
-        },
+        ...(options.table === undefined && condition),
       }),
     )
     return true

@@ -24,7 +24,7 @@ export function historyCommand(terminal: Terminal, ended: (code: ExitCode) => vo
       countArgument(MAX_LIMIT),
       DEFAULT_LIMIT,
     )
-  return withOperateOptions(withMaxRead(withRangeOptions(command, systemClock))).action(
+  return withOperateOptions(withMaxRead(withRangeOptions(command, systemClock)), 'insteadOfStack').action(
     async (aggregate: AggregateName, options: Omit<AggregateSearch, 'aggregate'>) => {
       refuseEmptyRange(command, options)
       // Imported lazily, because loading the SDK's clients would slow down every other command.

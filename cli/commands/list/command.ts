@@ -26,33 +26,35 @@ export function listCommand(terminal: Terminal, ended: (code: ExitCode) => void)
     .option('--limit <number>', 'the maximum number of events', countArgument(MAX_LIMIT), DEFAULT_LIMIT)
     .option('--scan', 'scan the whole table for published events, up to --max-rcu')
     .option('--max-rcu <number>', 'read units that --scan may use', countArgument(MAX_RCU))
-  return withOperateOptions(withConsumerOptions(command)).action(async (options: ListOptions) => {
-    const message = consumerUsageError(options) ?? usageError(options)
-    if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
-    // Imported lazily, because loading the SDK's clients would slow down every other command.
-    const { lettersReport, rowsReport } = await import('./report.js')
-    if (options.consumer !== undefined) {
-      const { withLetters } = await import('../shared/consumers/with-letters.js')
-      const { listLetters } = await import('./list-letters.js')
-      return ended(
-        await withLetters(options.consumer, options, terminal, (source) =>
-          runQuery(listLetters(source, options), lettersReport, options, terminal),
+  return withOperateOptions(withConsumerOptions(command), 'insteadOfStack').action(
+    async (options: ListOptions) => {
+      const message = consumerUsageError(options) ?? usageError(options)
+      if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
+      // Imported lazily, because loading the SDK's clients would slow down every other command.
+      const { lettersReport, rowsReport } = await import('./report.js')
+      if (options.consumer !== undefined) {
+        const { withLetters } = await import('../shared/consumers/with-letters.js')
+        const { listLetters } = await import('./list-letters.js')
+        return ended(
+          await withLetters(options.consumer, options, terminal, (source) =>
+            runQuery(listLetters(source, options), lettersReport, options, terminal),
+          ),
+        )
+      }
+      const { withOutbox } = await import('../shared/with-outbox.js')
+      const { listRows } = await import('./list.js')
+      ended(
+        await withOutbox(options, terminal, (clients, outbox, resolved) =>
+          runQuery(
+            listRows(clients, outbox, resolved),
+            (listing) => rowsReport(outbox.name, options, listing),
+            options,
+            terminal,
+          ),
         ),
       )
-    }
-    const { withOutbox } = await import('../shared/with-outbox.js')
-    const { listRows } = await import('./list.js')
-    ended(
-      await withOutbox(options, terminal, (clients, outbox, resolved) =>
-        runQuery(
-          listRows(clients, outbox, resolved),
-          (listing) => rowsReport(outbox.name, options, listing),
-          options,
-          terminal,
-        ),
-      ),
-    )
-  })
+    },
+  )
 }
 
 function usageError({ status, aggregate, error, scan, maxRcu, consumer }: ListOptions): string | undefined {

@@ -50,7 +50,6 @@ function withAction(
       runChange(pauseOrResume(goal, scope, options, systemClock), PAUSE_PRINTER, options, terminal)
     ended(
       await withOutbox(options, terminal, (clients, outbox) => run(createDeployment(clients, outbox)), {
-        usesKeys: false,
         withoutOutbox: (clients, stack) => run(createConsumerScope(clients, stack)),
       }),
     )

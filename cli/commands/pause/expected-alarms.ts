@@ -1,6 +1,5 @@
 // Names the alarms that a pause causes. An app can have all alarms, the recommended ones or none, so this reads which exist.
 
-import { monitoredName } from '../shared/aws/find-outbox.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Scope } from '../shared/deployment/deployment.js'
@@ -38,7 +37,7 @@ export async function readAlarmNames(
   const all = await alarms().catch(() => undefined)
   if (all === undefined) return null
   return [
-    ...(outbox ? all.ofOutbox(monitoredName(outbox)) : []),
+    ...(outbox ? all.ofOutbox(outbox.name) : []),
     ...(consumer ? all.ofConsumer(queueName(consumer.deadLetterQueueUrl)) : []),
   ].map(({ alarm }) => alarm)
 }

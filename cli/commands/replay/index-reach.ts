@@ -12,7 +12,7 @@ export interface IndexReach {
   readonly hasUnindexed?: boolean
 }
 
-/** It never throws, because a replay also works without a stack, and for a role that may not read its events. */
+/** It never throws, because a replay also works for a role that may not read its events. */
 export async function readIndexReach(
   deployment: Deployment,
   filters: ReplayFilters,

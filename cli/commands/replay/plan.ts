@@ -1,4 +1,3 @@
-import { DescribeEventBusCommand } from '@aws-sdk/client-eventbridge'
 import type { S3Client } from '@aws-sdk/client-s3'
 import { MAX_ARCHIVE_WAIT } from '../../../lib/archive/archived-event.js'
 import { archiveObjects } from '../../../lib/archive/read-archive.js'
@@ -18,7 +17,7 @@ import { CliError } from '../errors.js'
 import { filtersOf } from '../filter-options.js'
 import { archiveBucket, hasArchive } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
-import { type OutboxResources, requireResource } from '../shared/aws/find-outbox.js'
+import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { parseRetention } from '../shared/rows/retention-periods.js'
 import { originOf, type ReplayOptions } from './options.js'
 
@@ -126,7 +125,7 @@ export function onCurrentBus(
   plan: ReplayPlan,
   { eventBusArn }: Pick<OutboxResources, 'eventBusArn'>,
 ): ReplayPlan {
-  if (plan.from === 'event-bridge' || !eventBusArn?.startsWith('arn:')) return plan
+  if (plan.from === 'event-bridge' || eventBusArn === undefined) return plan
   return isCustomBusArn(eventBusArn) || isCustomBusArn(plan.eventBusArn) ? { ...plan, eventBusArn } : plan
 }
 
@@ -163,14 +162,6 @@ async function widestOrigin(
   for await (const _ of archiveObjects(s3, { bucket: archiveBucket(outbox), outboxName: outbox.name }, range))
     return 'both'
   return 'rows'
-}
-
-/** The ARN of the outbox's bus, even if a flag gave only its name. @throws CliError, the SDK's error */
-export async function busArn({ events }: AwsClients, outbox: OutboxResources): Promise<string> {
-  const bus = requireResource(outbox, 'eventBusArn')
-  if (bus.startsWith('arn:')) return bus
-  const { Arn = bus } = await events.send(new DescribeEventBusCommand({ Name: bus }))
-  return Arn
 }
 
 interface SourceOptions {

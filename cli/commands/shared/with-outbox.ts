@@ -14,12 +14,10 @@ import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
 import { findOutbox, OnlyConsumers, type OutboxResources } from './aws/find-outbox.js'
 import { warnOfIgnoredVariables } from './aws/ignored-variables.js'
-import { assertTableKeys } from './aws/table-keys.js'
+import { readOutboxOfTable } from './aws/table-only.js'
 import { selectRows } from './rows/select-rows.js'
 
 interface Needs {
-  /** False if the work's result does not depend on the key names, or if the work checks them itself. @default true */
-  readonly usesKeys?: boolean
   /** Runs instead of the work if the stack has only consumers. @default - the command fails there */
   readonly withoutOutbox?: (clients: AwsClients, stack: string) => Promise<ExitCode>
 }
@@ -33,7 +31,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   options: Options,
   terminal: Terminal,
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
-  { usesKeys = true, withoutOutbox }: Needs = {},
+  { withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
   const run = async (): Promise<ExitCode> => {
     let close: (() => void) | undefined
@@ -45,7 +43,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       if (options.stack !== undefined) await clients.region()
       let outbox: OutboxResources
       try {
-        outbox = await findOutbox(clients, options)
+        outbox = await readOutbox(clients, options)
       } catch (error) {
         const asksForOutbox = (options.outbox ?? options.table) !== undefined
         if (!(error instanceof OnlyConsumers) || withoutOutbox === undefined || asksForOutbox) throw error
@@ -54,7 +52,6 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
           () => withoutOutbox(clients, error.stackName),
         )
       }
-      if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
       const aggregate =
         options.aggregate && (await resolveAggregate(clients, outbox, options.aggregate, terminal))
       return await withConfirmationPlace(
@@ -71,18 +68,18 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   return withCommandTarget(options, () => failAfterDenials(terminal, run))
 }
 
+/** Only `doctor` can have both a stack and a table. It then checks that table against the stack's outbox. */
+async function readOutbox(clients: AwsClients, options: OperateOptions): Promise<OutboxResources> {
+  const { stack, table, outbox } = options
+  if (table === undefined) return findOutbox(clients, options)
+  if (stack === undefined) return readOutboxOfTable(clients, table, outbox)
+  return { ...(await findOutbox(clients, options)), tableName: table }
+}
+
 /** Leaves out the account if neither the stack nor the credentials name it, because STS may be out of reach. */
 async function describePlace({ dynamodb, region }: AwsClients, ofStack: string | undefined): Promise<string> {
   const account = ofStack ?? (await dynamodb.config.credentials()).accountId
   return account === undefined ? region() : `account ${account}, ${await region()}`
-}
-
-/** The outbox's own functions work with the stack's table and key names, so those need no check. */
-function areKeysOfStack(
-  { stack }: OutboxResources,
-  { table, partitionKey, sortKey }: OperateOptions,
-): boolean {
-  return stack !== undefined && (table ?? partitionKey ?? sortKey) === undefined
 }
 
 /** Index entries to read for each candidate, in a table without a sort key. */

@@ -22,7 +22,7 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
       '--no-notice',
       "do not search the dead-letter queue (searching raises its messages' receive counts)",
     )
-  return withOperateOptions(withConsumerOptions(command)).action(
+  return withOperateOptions(withConsumerOptions(command), 'insteadOfStack').action(
     async (eventId: string, options: ShowOptions) => {
       const message = consumerUsageError(options)
       if (message !== undefined) command.error(`error: ${message}`, { exitCode: EXIT_CODE.usage })
@@ -38,11 +38,14 @@ export function showCommand(terminal: Terminal, ended: (code: ExitCode) => void)
         )
       }
       const { withOutbox } = await import('../shared/with-outbox.js')
+      const { withTableTtl } = await import('../shared/aws/table-only.js')
       const { readEvent } = await import('./show.js')
       ended(
         await withOutbox(options, terminal, (clients, outbox, resolved) =>
           runQuery(
-            { select: () => readEvent(clients, outbox, eventId, resolved) },
+            {
+              select: async () => readEvent(clients, await withTableTtl(clients, outbox), eventId, resolved),
+            },
             eventReport,
             options,
             terminal,

@@ -10,6 +10,7 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
     new Command('status').description(
       'Shows how many events are waiting, where, and for how long. Changes nothing.',
     ),
+    'insteadOfStack',
   ).action(async (options: OperateOptions) => {
     // Imported lazily, because loading the SDK's clients would slow down every other command.
     const { withOutbox } = await import('../shared/with-outbox.js')
@@ -27,7 +28,6 @@ export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => voi
             terminal,
           ),
         {
-          usesKeys: false,
           withoutOutbox: (clients, stack) =>
             runQuery(
               { select: () => readStackStatus(clients, stack, options) },

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Outbox } from 'serverless-outbox'
-import { AwsError } from 'serverless-outbox/local'
-import { afterAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { afterAll, beforeEach, describe, expect, it, vi } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../lib/dead-letter/notice.js'
 import { setUpCliCloud } from '../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../test/support/cli/run-cli.js'
@@ -39,7 +38,7 @@ beforeEach(async () => {
   await signIn(cloud)
   vi.stubEnv('AWS_ENDPOINT_URL', cloud.endpoint)
   vi.stubEnv('AWS_REGION', cloud.region)
-  vi.stubEnv('OUTBOX_TABLE_NAME', tableName)
+  vi.stubEnv('OUTBOX_STACK', 'Shop')
 })
 
 const outbox = (...args: readonly string[]) => runCli(args)
@@ -178,8 +177,6 @@ describe('an event ID', () => {
 })
 
 describe("an option's value", () => {
-  const queueArn = `arn:aws:sqs:${cloud.region}:${cloud.accountId}:${deadLetterQueueUrl.split('/').at(-1)}`
-
   it.each([
     ['--region', cloud.region.toUpperCase()],
     ['--stack', '"Shop"\r'],
@@ -190,7 +187,7 @@ describe("an option's value", () => {
   })
 
   it('is cleaned up in a variable from a file with Windows line endings', async () => {
-    vi.stubEnv('OUTBOX_TABLE_NAME', `${tableName}\r`)
+    vi.stubEnv('OUTBOX_STACK', 'Shop\r')
     expect(await selectedIds('list', '--status', 'dead')).toHaveLength(4)
   })
 
@@ -198,74 +195,13 @@ describe("an option's value", () => {
     expect(await selectedIds('list', '--status', 'DEAD')).toHaveLength(4)
   })
 
-  it("can be a queue's ARN, unless it is in another Region", async () => {
-    const { out } = await outbox('status', '--dead-letter-queue', queueArn)
-    expect(out).toMatch(/^dead-letter queue +4 messages$/m)
-    const elsewhere = await outbox(
-      'status',
-      '--dead-letter-queue',
-      queueArn.replace(cloud.region, 'eu-west-3'),
-    )
-    expect(elsewhere).toMatchObject({ code: 1, error: expect.stringContaining('--region eu-west-3') })
-  })
-
   it('is rejected if it is an upper-case Region in AWS_REGION', async () => {
     vi.stubEnv('AWS_REGION', cloud.region.toUpperCase())
     expect(await outbox('status')).toMatchObject({ code: 1, error: expect.stringContaining('AWS_REGION') })
   })
 
-  it('can be a wrong queue if the command uses no queue', async () => {
-    expect(await selectedIds('list', '--status', 'dead', '--dead-letter-queue', 'nosuch')).toHaveLength(4)
-    vi.stubEnv('OUTBOX_DEAD_LETTER_QUEUE_URL', queueArn.replace(cloud.region, 'eu-west-3'))
-    expect(await selectedIds('redrive', '--all', '--dry-run')).toHaveLength(4)
-  })
-
   it('can be an empty endpoint, which falls back to the environment', async () => {
     expect(await selectedIds('list', '--status', 'dead', '--endpoint-url', '')).toHaveLength(4)
-  })
-
-  it.each(['--partition-key', '--sort-key'])(
-    'is rejected if %s names a key that the table does not have',
-    async (flag) => {
-      const ran = await outbox('list', '--status', 'dead', flag, 'PK')
-      expect(ran).toMatchObject({ code: 1, error: expect.stringContaining(flag) })
-    },
-  )
-})
-
-describe('wrong key names', () => {
-  it.each([
-    [['list', '--status', 'dead', '--sort-key', '']],
-    [['list', '--status', 'dead', '--partition-key', 'sk', '--sort-key', 'pk']],
-    [['list', '--status', 'dead', '--stack', 'Shop', '--sort-key', '']],
-    [['redrive', '--all', '--yes', '--sort-key', '']],
-    [['redrive', placed, '--dry-run', '--partition-key', 'PK']],
-    [['orphans', 'list', '--sort-key', '', '--dead-letter-queue', deadLetterQueueUrl]],
-    [['show', placed, '--sort-key', 'sk ']],
-  ])('make %j fail with the right names', async (args) => {
-    expect(await outbox(...args)).toMatchObject({
-      code: 1,
-      out: '',
-      error: expect.stringContaining('Use --partition-key pk --sort-key sk'),
-    })
-  })
-
-  it('do not stop `status` and `doctor`', async () => {
-    vi.stubEnv('OUTBOX_SORT_KEY', '')
-    expect((await outbox('status')).out).toMatch(/^dead +4$/m)
-    expect((await outbox('doctor')).out).toMatch(/^problem +keys /m)
-  })
-
-  it('fail the command, after its output, if the role may not describe the table', async () => {
-    onTestFinished(
-      cloud.intercept((call, next) => {
-        if (call.operation === 'DescribeTable') throw new AwsError('AccessDeniedException', 'No')
-        return next()
-      }),
-    )
-    const { code, out, error } = await outbox('list', '--status', 'dead', '--json')
-    expect(JSON.parse(out).events).toHaveLength(4)
-    expect([code, error]).toEqual([1, expect.stringContaining('you lack permission')])
   })
 })
 
@@ -278,7 +214,7 @@ it.each(['--dry-run', '--yes'])('replay %s names a type that matches nothing', a
 
 it('show escapes a hand-written row, also in the command that it suggests', async () => {
   const { out } = await outbox('show', withShellSyntax, '--no-notice')
-  expect(out).toContain(`run outbox redrive 'a,b; echo $(id)'\n`)
+  expect(out).toContain(`run outbox redrive 'a,b; echo $(id)' --stack Shop\n`)
   expect(out).toContain('Thing/\\u202eevil')
   expect(out).not.toContain('\u202e')
 })

@@ -35,7 +35,7 @@ it.each([
 
 it.each([
   [['takeover', '--from', 'EU-WEST-1']],
-  [['status', '--endpoint-url', '', '--sort-key', '']],
+  [['status', '--endpoint-url', '']],
   [['replay', '--from', 'Archive\r']],
   [['local', '--console-port', '0', '--seed', ' 7']],
 ])('accepts %j', async (args) => {

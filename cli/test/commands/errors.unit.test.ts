@@ -53,7 +53,7 @@ describe('errorLine', () => {
     [
       'a missing resource',
       failure('ResourceNotFoundException', 'Requested resource not found'),
-      'ResourceNotFoundException: Requested resource not found. Check --stack, --region and the flags that name a part of the outbox',
+      'ResourceNotFoundException: Requested resource not found. Check --stack and --region',
     ],
     [
       'a certificate that is not trusted',

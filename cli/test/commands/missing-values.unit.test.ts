@@ -3,11 +3,11 @@ import { runCli } from '../../../test/support/cli/run-cli.js'
 
 // `--help` comes last, so that no command runs if a missing value goes unnoticed.
 it.each([
-  ['drop 1 --scheduled --bus --dry-run --yes', '--bus needs a value, got the flag --dry-run'],
+  ['drop 1 --scheduled --outbox --dry-run --yes', '--outbox needs a value, got the flag --dry-run'],
   ['replay --since 1h --type --to=Mail --yes', '--type needs a value, got the flag --to.'],
   ['archive cat --event --json', '--event needs a value, got the flag --json'],
   ['drop --consumer -- --all', '--consumer needs a value, got the flag --.'],
-  ['pause --partition-key --dryrun --yes', '--partition-key needs a value, got the flag --dryrun'],
+  ['pause --consumer --dryrun --yes', '--consumer needs a value, got the flag --dryrun'],
   ['pause --yes --outbox -h', '--outbox needs a value, got the flag -h'],
   ['local --stack -c a=1', '--stack needs a value, got the flag -c'],
 ])("`%s` does not take a flag as another flag's value", async (line, message) => {

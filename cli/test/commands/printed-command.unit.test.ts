@@ -21,7 +21,13 @@ async function parse(line: string): Promise<{ args?: string[] } & ConsumerOption
 
 it.each<[string, ConsumerOptions, string]>([
   ['doctor', { local: true, outbox: "it's" }, "doctor --outbox 'it'\\''s' --local"],
-  ['doctor', { table: 't', sortKey: '' }, "doctor --table t --sort-key ''"],
+  ['doctor', { table: 't' }, 'doctor --table t'],
+  ['doctor', { stack: 'Shop', table: 't' }, 'doctor --stack Shop --table t'],
+  ['list', { stack: 'Shop', table: 't' }, 'list --table t'],
+  ['list --stack Inner', { table: 't' }, 'list --stack Inner'],
+  ['list --consumer Mail', { stack: 'Shop', table: 't' }, 'list --consumer Mail --stack Shop'],
+  ['resume', { stack: 'Shop', table: 't' }, 'resume --stack Shop'],
+  ['redrive --all', { table: 't', local: true }, 'redrive --all --stack <stack> --local'],
   ['doctor', { stack: 'Shop', profile: 'r&d' }, "doctor --stack Shop --profile 'r&d'"],
   ['doctor', { local: '-out' }, 'doctor --local=-out'],
   ['doctor', { endpointUrl: 'http://me:se@cret@localhost:1' }, 'doctor --endpoint-url http://localhost:1'],
@@ -32,6 +38,15 @@ it.each<[string, ConsumerOptions, string]>([
   ['doctor', MAIL, 'doctor --consumer-stack Team --local'],
 ])('prints %s for %j', (words, target, printed) => {
   expect(outboxCommand(words, target)).toBe(`outbox ${printed}`)
+})
+
+it('repeats --table for exactly the commands that have it', async () => {
+  const { commands } = await outboxProgram({ out: ignore, error: ignore }, ignore, [])
+  const having = commands.filter((one) =>
+    [one, ...one.commands].some(({ options }) => options.some(({ long }) => long === '--table')),
+  )
+  const repeating = commands.filter((one) => outboxCommand(one.name(), { table: 't' }).includes('--table'))
+  expect(repeating.map((one) => one.name())).toEqual(having.map((one) => one.name()))
 })
 
 it('a command of the AWS CLI repeats the profile', () => {

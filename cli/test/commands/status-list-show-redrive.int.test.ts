@@ -125,7 +125,7 @@ describe('outbox status', () => {
   })
 
   it('fails for a wrong table, and prints null for what needs --stack', async () => {
-    const { code, out } = await runCli(['status', local, '--stack', 'Shop', '--table', 'other'])
+    const { code, out } = await runCli(['status', local, '--table', 'other'])
     expect({ code, out }).toEqual({ code: 1, out: '' })
     const { code: known, out: document } = await runSignedIn(['status', '--json', '--table', tableName])
     expect(known).toBe(0)
@@ -414,11 +414,11 @@ describe('a failing command prints one line', () => {
       ['--stack', 'Shop', '--outbox', 'Other'],
       `Stack Shop has no outbox with Other in its name: it has ${outboxName}\n`,
     ],
-    ['a wrong table', ['--table', 'nowhere'], 'ResourceNotFoundException: '],
+    ['a wrong table', ['--table', 'nowhere'], 'There is no table nowhere here: check --table and --region'],
     [
       'a missing --stack',
       [],
-      'No outbox was specified. Use --stack <name>, --table <name> or --local, or set OUTBOX_STACK or OUTBOX_TABLE_NAME\n',
+      'No outbox was specified. Use --stack <name> or --local, or set OUTBOX_STACK\n',
     ],
   ])('for %s', async (_, args, line) => {
     const { code, out, error } = await runSignedIn(['status', ...args])

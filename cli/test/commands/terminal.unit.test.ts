@@ -1,6 +1,7 @@
 import { PassThrough, Writable } from 'node:stream'
 import { describe, expect, it, vi } from 'vitest'
 import { runCli } from '../../../test/support/cli/run-cli.js'
+import * as findOutbox from '../../commands/shared/aws/find-outbox.js'
 import { withOutbox } from '../../commands/shared/with-outbox.js'
 import {
   confirmed,
@@ -122,7 +123,9 @@ it('escapes control characters in questions and error messages', async () => {
   const aws = async (): Promise<never> => {
     throw new Error('of AWS \u009b2J')
   }
-  await withOutbox({ table: 't', region: 'us-east-1' }, { out: vi.fn(), error }, aws, { usesKeys: false })
+  const finding = vi.spyOn(findOutbox, 'findOutbox').mockImplementation(aws)
+  await withOutbox({ stack: 'Shop', region: 'us-east-1' }, { out: vi.fn(), error }, vi.fn())
+  finding.mockRestore()
   expect([...asked, ...error.mock.calls.flat()]).toEqual([
     'Redrive \\u001b]0;a\\u0007? [y/N] ',
     'Error: of AWS \\u009b2J',

@@ -5,7 +5,6 @@ import { errorName } from '../../../../lib/errors.js'
 import { errorLine, isDenied } from '../../errors.js'
 import { awsCommand } from '../../printed-command.js'
 import { type AwsClients, withCallNames } from '../../shared/aws/clients.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, ok, problem, unknown, warning } from '../check.js'
@@ -32,7 +31,7 @@ async function listTopics({ outbox, alarms, consumers }: Context): Promise<strin
   const all = await alarms().catch(() => undefined)
   if (all === undefined) return []
   const actions = [
-    ...(outbox === undefined ? [] : all.ofOutbox(monitoredName(outbox))),
+    ...(outbox === undefined ? [] : all.ofOutbox(outbox.name)),
     ...read.flatMap(({ consumer }) =>
       consumer ? all.ofConsumer(queueName(consumer.deadLetterQueueUrl)) : [],
     ),

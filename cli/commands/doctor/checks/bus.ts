@@ -76,9 +76,7 @@ export const busPolicy: Check = {
     if (guards === undefined)
       return unknown("The sweeper has a custom logical ID, so this outbox's guards cannot be identified")
     if (guards.length === 0) return ok('the outbox adds no guard to this bus')
-    const { Policy } = await clients.events.send(
-      new DescribeEventBusCommand({ Name: classic ?? requireResource(outbox, 'eventBusArn') }),
-    )
+    const { Policy } = await clients.events.send(new DescribeEventBusCommand({ Name: classic }))
     const denials = denialsOf(Policy)
     const missing = guards.filter(({ sid }) => !denials.some(({ Sid }) => Sid?.startsWith(sid)))
     if (missing.length === 0) return ok(`has ${guards.map(({ name }) => name).join(', ')}`)

@@ -2,7 +2,6 @@
 
 import { OWNER_INDEX } from '../../../../lib/store/layout.js'
 import { METRIC } from '../../../../lib/telemetry/names.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { functionMetric, type Metric, ownMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import type { DoctorContext } from '../context.js'
 
@@ -42,8 +41,7 @@ async function listCauses({ outbox, functions }: DoctorContext): Promise<Cause[]
   const relayName = (await functions()).relay?.FunctionName
   const ofRelay = (name: string): Metric[] =>
     relayName === undefined ? [] : [functionMetric(relayName, name, 'Sum')]
-  const own = (...names: string[]): Metric[] =>
-    names.map((name) => ownMetric(monitoredName(outbox), name, 'Sum'))
+  const own = (...names: string[]): Metric[] => names.map((name) => ownMetric(outbox.name, name, 'Sum'))
   const throttles = (dimensions: Metric['dimensions']): Metric[] =>
     ['ReadThrottleEvents', 'WriteThrottleEvents'].map((name) => ({
       namespace: 'AWS/DynamoDB',

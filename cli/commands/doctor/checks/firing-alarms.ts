@@ -1,7 +1,6 @@
 // Most alarms send you to `doctor`, so it starts with them. Each is a warning, because an alarm outlasts its cause.
 
 import { outboxCommand } from '../../printed-command.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { type Answer, type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -18,7 +17,7 @@ export const firingAlarms: Check<Context> = {
     // The check `consumers` says why they cannot be listed.
     const { routes = [] } = (await consumers().catch(() => undefined)) ?? {}
     const firing = (await alarms()).firing({
-      name: outbox && monitoredName(outbox),
+      name: outbox?.name,
       stacks: [outbox?.stack, options.stack].flatMap((stack) => stack ?? []),
       queueNames: routes
         .flatMap(({ queueArn, undeliveredArns }) => [queueArn, ...undeliveredArns])
@@ -42,7 +41,7 @@ async function listCommands(alarm: string, description: string, context: Context
   const quoted = description.match(/`(npx outbox (?!doctor)|aws logs tail (?!\S*<))[^`]+`/g) ?? []
   const commands = options.json ? quoted : quoted.map(retargetCommand)
   const section = description.slice(description.lastIndexOf('#') + 1)
-  if (outbox !== undefined && alarm === `${monitoredName(outbox)}-${section}`)
+  if (outbox !== undefined && alarm === `${outbox.name}-${section}`)
     return [...commands, ...(await suggestCauseCommands(clients, outbox, section))]
   if (!section.startsWith('consumer-') || quoted.some((command) => command.includes('logs tail')))
     return commands

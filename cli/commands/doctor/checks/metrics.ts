@@ -2,7 +2,6 @@
 // Operators may read neither setting. So this compares Lambda's own count of sweeps with a metric that each sweep logs.
 
 import { METRIC } from '../../../../lib/telemetry/names.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { functionMetric, ownMetric, readMetrics, sumValues } from '../../shared/aws/metrics.js'
 import { ageText } from '../../text.js'
 import { type Check, ok, problem, unknown } from '../check.js'
@@ -24,7 +23,7 @@ export const missingMetrics: Check = {
   run: async ({ clients, outbox, clock, alarms }) => {
     const { sweeperFunctionName: sweeper } = outbox
     if (sweeper === undefined) return []
-    const name = monitoredName(outbox)
+    const name = outbox.name
     const now = clock.now()
     const span = { from: now - (LONGEST_INTERVAL + LONGEST_DELAY) * MINUTE, to: now }
     const { invocations, errors, ages, incomplete } = await readMetrics(clients, span, {

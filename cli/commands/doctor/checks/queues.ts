@@ -1,5 +1,6 @@
+import { CliError } from '../../errors.js'
 import { awsCommand } from '../../printed-command.js'
-import { requireResource } from '../../shared/aws/find-outbox.js'
+import { type OutboxResources, requireResource } from '../../shared/aws/find-outbox.js'
 import { queueAttributes, redriveQueueUrl, relayFailureQueueUrl } from '../../shared/aws/queues.js'
 import { plural, shellWord } from '../../text.js'
 import { type Check, ok, problem, undoManualChange } from '../check.js'
@@ -19,7 +20,7 @@ export const redriveQueue: Check = {
   name: 'redrive queue',
   run: async ({ clients, outbox }) => {
     const url = redriveQueueUrl(clients, outbox).then(
-      (configured) => configured ?? requireResource(outbox, 'redriveQueueUrl'),
+      (found) => found ?? throwNotFound(outbox, 'the redrive function has no event source mapping'),
     )
     const attributes = await queueAttributes(clients, url)
     if (attributes === undefined)
@@ -43,7 +44,7 @@ export const relayFailureQueue: Check = {
   name: 'relay-failure queue',
   run: async ({ clients, outbox }) => {
     const url = relayFailureQueueUrl(clients, outbox).then(
-      (configured) => configured ?? requireResource(outbox, 'relayFailureQueueUrl'),
+      (found) => found ?? throwNotFound(outbox, 'the relay has no mapping with an on-failure queue'),
     )
     const attributes = await queueAttributes(clients, url)
     if (attributes === undefined)
@@ -60,4 +61,9 @@ export const relayFailureQueue: Check = {
           `the sweeper delivers their events, so purge the queue afterwards with \`${purge}\`; docs/operations.md#relay-failures`,
         )
   },
+}
+
+/** Only a mapping leads to these queues. */
+function throwNotFound({ stack }: OutboxResources, why: string): never {
+  throw new CliError(`Cannot find the queue${stack === undefined ? ' without --stack' : `, because ${why}`}`)
 }

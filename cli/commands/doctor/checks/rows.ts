@@ -3,7 +3,6 @@ import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
 import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
 import { inlineCommand } from '../../printed-command.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
 import { ageText, plural, shellWord } from '../../text.js'
 import { type Answer, type Check, ok, problem } from '../check.js'
@@ -74,7 +73,7 @@ async function readAllowedWait(context: DoctorContext): Promise<number> {
   const { outbox } = context
   // The checks `alarms` and `sweeps` say why something cannot be read.
   const alarms = await context.alarms().catch(() => undefined)
-  const threshold = alarms?.pendingAgeThreshold(monitoredName(outbox))
+  const threshold = alarms?.pendingAgeThreshold(outbox.name)
   return Math.max(LATE, threshold ?? 2 * (await estimateSweepInterval(context).catch(() => 0)))
 }
 

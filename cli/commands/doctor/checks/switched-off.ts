@@ -6,7 +6,6 @@ import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { awsCommand } from '../../printed-command.js'
 import type { AwsClients } from '../../shared/aws/clients.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { type Answer, type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -56,7 +55,7 @@ export const heartbeatRule: Check = {
     const pattern = {
       source: [HEARTBEAT.source],
       'detail-type': [HEARTBEAT.detailType],
-      detail: { outbox: [monitoredName(outbox)] },
+      detail: { outbox: [outbox.name] },
     }
     // The check `consumers` says why they cannot be listed.
     return (await rules().catch(() => []))

@@ -62,7 +62,7 @@ export const tableKeys: Check = {
 /** https://docs.aws.amazon.com/amazondynamodb/latest/APIReference/API_DescribeTimeToLive.html */
 export const tableTtl: Check = {
   name: 'time to live',
-  run: async ({ clients, outbox: { tableName, ttlAttribute, environment }, options, consumers }) => {
+  run: async ({ clients, outbox: { tableName, ttlAttribute, environment }, consumers }) => {
     const { TimeToLiveDescription } = await clients.dynamodb.send(
       new DescribeTimeToLiveCommand({ TableName: tableName }),
     )
@@ -74,7 +74,7 @@ export const tableTtl: Check = {
         `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table`,
       )
     // With only `--table`, nothing says which name the outbox writes.
-    const isKnown = Boolean(options.ttlAttribute ?? environment[ENVIRONMENT.ttlAttribute])
+    const isKnown = Boolean(environment[ENVIRONMENT.ttlAttribute])
     const mismatch = (writer: string, written: string, fix: string): Answer =>
       problem(
         `The table's TTL attribute is ${there}, but ${writer} writes ${written}, so its items never expire`,

@@ -17,7 +17,6 @@ import { type ConnectionSettings, connectionSettings, type TimeLimits } from './
 import { type CredentialProvider, resolveCredentials } from './credentials.js'
 import type { CustomBusApi } from './custom-bus.js'
 import { withPatientReads } from './patient-reads.js'
-import { withQueueLookup } from './queue-lookup.js'
 
 /** The SDK makes three attempts. */
 const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
@@ -81,7 +80,7 @@ export function awsClients(
   const lambda = withPatientReads(withCallNames(new LambdaClient(settings)))
   const scheduler = withPatientReads(withCallNames(new SchedulerClient(settings)))
   const usedRegion = async (): Promise<string> => checkedRegion(await clientRegion(dynamodb.config))
-  const sqs = withQueueLookup(withCallNames(new SQSClient(settings)), usedRegion)
+  const sqs = withCallNames(new SQSClient(settings))
   const sts = withCallNames(new STSClient(settings))
   const open: { destroy: () => void }[] = [
     cloudFormation,

@@ -68,9 +68,9 @@ export async function queueUrl({ sqs }: AwsClients, arn: string): Promise<string
  */
 export async function redriveQueueUrl(
   clients: AwsClients,
-  { redriveQueueUrl: requested, redriveFunctionName: FunctionName }: OutboxResources,
+  { redriveFunctionName: FunctionName }: OutboxResources,
 ): Promise<string | undefined> {
-  if (requested !== undefined || FunctionName === undefined) return requested
+  if (FunctionName === undefined) return undefined
   const arn = (await listMappings(clients, { FunctionName }))[0]?.EventSourceArn
   return arn === undefined ? undefined : queueUrl(clients, arn)
 }
@@ -84,7 +84,6 @@ export async function relayFailureQueueUrl(
   clients: AwsClients,
   outbox: OutboxResources,
 ): Promise<string | undefined> {
-  if (outbox.relayFailureQueueUrl !== undefined) return outbox.relayFailureQueueUrl
   const arn = (await findRelayMapping(clients, outbox))?.DestinationConfig?.OnFailure?.Destination
   return arn === undefined ? undefined : queueUrl(clients, arn)
 }

@@ -7,6 +7,7 @@ import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { AggregateName } from '../../arguments.js'
 import { CliError } from '../../errors.js'
 import type { EventFilters } from '../../filter-options.js'
+import { inlineCommand } from '../../printed-command.js'
 import { readRows } from './read-rows.js'
 import { type SelectedRow, selectedRow } from './row-summary.js'
 
@@ -100,7 +101,7 @@ export function isOneOf(value: string | undefined, wanted: readonly string[] | u
 function assertKeyNames({ key }: IndexEntry): void {
   if (key.partition === '' || key.sort === '')
     throw new CliError(
-      "The table's keys have other names: check --partition-key and --sort-key, or use --stack",
+      `The table's keys have other names than the outbox's \`keys\`: ${inlineCommand('doctor')} shows the right ones`,
     )
 }
 

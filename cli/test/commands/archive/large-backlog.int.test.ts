@@ -1,13 +1,14 @@
 import { DeleteBucketCommand, DeleteObjectCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { BatchWriteCommand } from '@aws-sdk/lib-dynamodb'
 import pMap from 'p-map'
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { archived, packed } from '../../../../test/support/archive/objects.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { run } from '../../../commands/run.js'
 import { registerRunningCloud } from '../../../commands/running-cloud.js'
+import * as findOutbox from '../../../commands/shared/aws/find-outbox.js'
 import { signIn } from '../set-up.js'
 
 const HOUR = 60 * 60_000
@@ -101,15 +102,10 @@ describe('archive', () => {
     expect({ code, ids: lines.map((line) => JSON.parse(line).eventId) }).toEqual({ code: 0, ids: ['a'] })
   })
 
-  it('ls and cat accept --bucket after the archive was switched off', async () => {
+  it('ls and cat read the archive in --bucket without a stack', async () => {
     await signIn(cloud)
     vi.stubEnv('AWS_REGION', cloud.region)
-    vi.stubEnv('OUTBOX_NAME', outboxName)
-    const flags = ['--table', tableName, '--endpoint-url', cloud.endpoint]
-    expect(await runCli(['archive', 'ls', ...flags])).toMatchObject({
-      code: 1,
-      error: expect.stringContaining('--bucket <name>'),
-    })
+    const flags = ['--table', tableName, '--outbox', outboxName, '--endpoint-url', cloud.endpoint]
     const listed = await runCli(['archive', 'ls', ...flags, '--bucket', bucket])
     expect(listed).toMatchObject({ code: 0, out: expect.stringContaining(key) })
     const printed = await runCli(['archive', 'cat', ...flags, '--bucket', bucket])
@@ -117,19 +113,17 @@ describe('archive', () => {
   })
 
   it.each(['ls', 'cat'])('%s fails for a range that has left the table without an archive', async (name) => {
-    await signIn(cloud)
-    vi.stubEnv('OUTBOX_NAME', outboxName)
-    vi.stubEnv('OUTBOX_RETENTION_SECONDS', '86400')
-    const flags = [
-      '--table',
-      'gone',
-      '--bucket',
-      bucket,
-      '--endpoint-url',
-      cloud.endpoint,
-      '--region',
-      cloud.region,
-    ]
+    // An outbox whose archive was switched off, and whose stack's events no longer show when.
+    const finding = vi.spyOn(findOutbox, 'findOutbox').mockResolvedValue({
+      name: outboxName,
+      stack: 'Forgotten',
+      tableName: 'gone',
+      keys: { partitionKey: 'pk', sortKey: 'sk' },
+      ttlAttribute: 'obExpiresAt',
+      environment: { OUTBOX_RETENTION_SECONDS: '86400' },
+    })
+    onTestFinished(() => finding.mockRestore())
+    const flags = [local, '--bucket', bucket]
     expect(await runCli(['archive', name, ...flags, '--since', '1d'])).toMatchObject({ code: 0 })
     expect(await runCli(['archive', name, ...flags, '--since', '2d'])).toMatchObject({
       code: 1,

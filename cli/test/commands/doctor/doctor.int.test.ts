@@ -8,16 +8,19 @@ import {
 } from '@aws-sdk/client-lambda'
 import { SendMessageCommand, SetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
+import { AwsError } from 'serverless-outbox/local'
 import { afterAll, expect, it } from 'vitest'
 import { newFence } from '../../../../lib/store/row.js'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
 import { runCli, runCliProcess } from '../../../../test/support/cli/run-cli.js'
 import { registerRunningCloud } from '../../../commands/running-cloud.js'
-import { masked } from '../set-up.js'
+import { addFunction, masked } from '../set-up.js'
 
 const HOUR = 60 * 60_000
 
-const setup = await setUpCliCloud()
+const setup = await setUpCliCloud({}, (stack, { table }) => {
+  table.grant(addFunction(stack, 'Describer'), 'dynamodb:DescribeTable')
+})
 const { cloud, folder, documents, queues, outboxName, tableName } = setup
 const local = `--local=${folder}`
 const unregister = await registerRunningCloud(folder, cloud)
@@ -84,9 +87,9 @@ it('finds nothing wrong with a healthy outbox', async () => {
 })
 
 it('names each action that the caller is denied, and the checks that need --stack', async () => {
-  const { credentials } = await cloud.clientConfigAs('Shop/Outbox/Redrive')
+  const { credentials } = await cloud.clientConfigAs('Shop/Describer')
   const { code, out } = await runCliProcess(
-    ['doctor', '--table', tableName, '--bus', bus, '--endpoint-url', cloud.endpoint, '--json'],
+    ['doctor', '--table', tableName, '--endpoint-url', cloud.endpoint, '--json'],
     {
       AWS_REGION: cloud.region,
       AWS_ACCESS_KEY_ID: credentials.accessKeyId,
@@ -103,16 +106,14 @@ it('names each action that the caller is denied, and the checks that need --stac
   })
   expect(findings).toEqual(
     expect.arrayContaining([
-      denied('table', 'dynamodb:DescribeTable'),
       denied('time to live', 'dynamodb:DescribeTimeToLive'),
-      denied('event bus', 'events:DescribeEventBus'),
       denied('pending events', 'dynamodb:Query'),
       denied('your permissions', 'dynamodb:Query'),
       denied('your permissions', 'cloudwatch:GetMetricData'),
       {
         check: 'relay mapping',
         result: 'unknown',
-        what: "Cannot find the relay's event source mapping. Use --relay-mapping <uuid> or --stack",
+        what: "Cannot find the relay's event source mapping without --stack",
       },
     ]),
   )
@@ -153,7 +154,11 @@ it('finds manual changes, and says how to fix each', async () => {
   await putRow('3', { obStatus: 'PENDING', obShard: 'R#us-east-1#99', obDue: newFence(Date.now()) })
   await putRow('4', { obStatus: 'DEAD', obShard: 'N#us-east-1#00', obDue: newFence(Date.now()) })
 
-  const { code, out } = await runCli(['doctor', local, '--bus', 'gone'])
+  const bringBack = cloud.intercept((call, next) => {
+    if (call.operation === 'DescribeEventBus') throw new AwsError('ResourceNotFoundException', 'No such bus')
+    return next()
+  })
+  const { code, out } = await runCli(['doctor', local]).finally(bringBack)
   expect(code).toBe(1)
   const problems = mask(out)
     .split('\n')
@@ -173,7 +178,7 @@ it('finds manual changes, and says how to fix each', async () => {
     restore,
     'problem  functions  Relay, sweeper and redrive have different values for OUTBOX_TTL_ATTRIBUTE',
     undo,
-    'problem  event bus  There is no bus gone: every event waits',
+    'problem  event bus  There is no bus arn:aws:events:us-east-1:<account>:event-bus/<bus>: every event waits',
     undo,
     expect.stringMatching(
       /^unknown {2}bus policy {2}EventBridge DescribeEventBus: ResourceNotFoundException/,
@@ -183,13 +188,13 @@ it('finds manual changes, and says how to fix each', async () => {
     'problem  relay-failure queue  The stream mapping discarded records: 1 message',
     '→ the sweeper delivers their events, so purge the queue afterwards with `aws sqs purge-queue --queue-url <failures> --region us-east-1 --endpoint-url <endpoint>`; docs/operations.md#relay-failures',
     "problem  rows' Regions  Rows wait for Regions where this table has no replica: 1 for eu-west-1",
-    "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1 --local <folder> --bus gone`",
+    "→ if a writer's client uses another Region's endpoint, set its Region to us-east-1. After that, or if the replica is lost, run `outbox takeover --from eu-west-1 --local <folder>`",
     'problem  stray rows  An invalid owner, shard or due time hides 1 row from the sweeper: event-3 of Thing/3',
     '→ set obShard to R#us-east-1#00 and obDue to a time such as <time>#0badcafe, so that the sweeper finds them',
     'problem  pending events  1 waits, the oldest for 1 h <age>',
-    '→ docs/operations.md#oldest-pending-age; `outbox list --status pending --local <folder> --bus gone`',
+    '→ docs/operations.md#oldest-pending-age; `outbox list --status pending --local <folder>`',
     'problem  dead letters  1 event is dead, 1 without a notice yet',
-    '→ `outbox list --status dead --local <folder> --bus gone`, fix the cause, then `outbox redrive --all --local <folder> --bus gone`',
+    '→ `outbox list --status dead --local <folder>`, fix the cause, then `outbox redrive --all --local <folder>`',
     'warning  alarms  The outbox: alarms notify nobody; no `verify` is scheduled in its stack',
     '→ set `monitoring: { topic }` on the outbox',
     '12 ok, 12 problems, 1 unknown, 1 warning',

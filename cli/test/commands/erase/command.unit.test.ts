@@ -2,9 +2,7 @@ import { expect, it } from 'vitest'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 
 it.each([
-  ['--table T --bus B --dead-letter-queue Q', '--table does not work with erase'],
-  ['--stack Shop --bus B', '--bus does not work with erase'],
-  ['--stack Shop --sort-key id', '--sort-key does not work with erase'],
+  ['--table T --archive-since 90d', '--archive-since needs --stack'],
   ['--yes', 'erase needs --stack'],
   ['--stack Shop --archive-since 2962-01-01', '--archive-since is in the future'],
 ])('refuses `erase %s`, which could miss a place', async (flags, why) => {

@@ -1,7 +1,7 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { BatchGetItemCommand, DescribeTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { BatchGetItemCommand } from '@aws-sdk/client-dynamodb'
 import { DescribeEventBusCommand, EventBridgeClient, PutEventsCommand } from '@aws-sdk/client-eventbridge'
 import {
   ChangeMessageVisibilityBatchCommand,
@@ -12,22 +12,24 @@ import {
 } from '@aws-sdk/client-sqs'
 import { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { NOTICE_KIND, NOTICE_VERSION } from '../../../../lib/dead-letter/notice.js'
 import { runCli } from '../../../../test/support/cli/run-cli.js'
 import { found } from '../../../../test/support/delivery/rows.js'
+import * as findOutbox from '../../../commands/shared/aws/find-outbox.js'
 
 const TIME = '2026-03-01T12:00:00.000Z'
-const FLAGS = [
-  '--table',
-  'table',
-  '--bus',
-  'bus',
-  '--dead-letter-queue',
-  'https://sqs.invalid/1/dead',
-  '--region',
-  'us-east-1',
-]
+const FLAGS = ['--stack', 'Shop', '--region', 'us-east-1']
+const OUTBOX = {
+  name: 'outbox',
+  stack: 'Shop',
+  tableName: 'table',
+  keys: { partitionKey: 'pk', sortKey: 'sk' },
+  ttlAttribute: 'obExpiresAt',
+  eventBusArn: 'bus',
+  deadLetterQueueUrl: 'https://sqs.invalid/1/dead',
+  environment: {},
+}
 
 const METADATA = {
   eventType: 'Placed',
@@ -64,14 +66,15 @@ function noticeOf(eventId: string, event: object = {}, diedAt: string = TIME): o
 
 /** A dead-letter queue with these messages. Only the event `has-row` is still in the table. */
 function setUp(...messages: readonly object[]) {
-  const [sqs, bus, table, dynamodb] = [
+  const [sqs, bus, table] = [
     mockClient(SQSClient),
     mockClient(EventBridgeClient),
     mockClient(DynamoDBDocumentClient),
-    mockClient(DynamoDBClient),
   ]
+  const finding = vi.spyOn(findOutbox, 'findOutbox').mockResolvedValue(OUTBOX)
   onTestFinished(() => {
-    for (const mock of [sqs, bus, table, dynamodb]) mock.restore()
+    finding.mockRestore()
+    for (const mock of [sqs, bus, table]) mock.restore()
   })
   const queue = new Map(messages.map((message, id) => [String(id), JSON.stringify(message)]))
   const hidden = new Set<string>()
@@ -87,14 +90,6 @@ function setUp(...messages: readonly object[]) {
   sqs.on(DeleteMessageBatchCommand).callsFake(({ Entries }: { Entries: { ReceiptHandle: string }[] }) => ({
     Successful: Entries.filter(({ ReceiptHandle }) => queue.delete(ReceiptHandle)),
   }))
-  dynamodb.on(DescribeTableCommand).resolves({
-    Table: {
-      KeySchema: [
-        { AttributeName: 'pk', KeyType: 'HASH' },
-        { AttributeName: 'sk', KeyType: 'RANGE' },
-      ],
-    },
-  })
   table.on(BatchGetItemCommand).resolves(found('table', [{ pk: 'OUTBOX#Order#1', sk: 'has-row' }]))
   bus.on(PutEventsCommand).resolves({ Entries: [{ EventId: 'accepted' }] })
   const sent = () => bus.commandCalls(PutEventsCommand).flatMap(({ args }) => args[0].input.Entries)

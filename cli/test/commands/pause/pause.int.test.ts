@@ -6,9 +6,9 @@ import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { type CfnResource, Stack } from 'aws-cdk-lib'
 import { SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
-import { afterAll, afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterAll, afterEach, beforeEach, expect, it } from 'vitest'
 import { setUpCliCloud } from '../../../../test/support/cli/cli-cloud.js'
-import { runCli, runInShop } from '../../../../test/support/cli/run-cli.js'
+import { runInShop } from '../../../../test/support/cli/run-cli.js'
 import { addFunction, defineRepeatable, signIn } from '../set-up.js'
 import { waitInCloudTime } from '../skip-waits.js'
 
@@ -177,14 +177,4 @@ it('`status` and `doctor` show the rest, and fail, for a role that may not list 
   deny('scheduler', 'ListSchedules')
   expect(await run('status', 1)).toMatch(/\npaused +the relay, and perhaps the sweeper\n/)
   expect(await run('doctor', 1)).toMatch(/\nunknown +pause +You lack permission/)
-})
-
-it('does not pause the stack in OUTBOX_STACK if --table names another table', async () => {
-  vi.stubEnv('OUTBOX_STACK', 'Shop')
-  const pause = ['pause', '--table', 'staging', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-  expect(await runCli([...pause, '--yes'])).toMatchObject({
-    code: 1,
-    error: expect.stringContaining('another outbox than the one in OUTBOX_STACK (Shop)'),
-  })
-  expect(await runCli([...pause, '--stack', 'Shop', '--dry-run'])).toMatchObject({ code: 0 })
 })

@@ -4,11 +4,7 @@ import { mockClient } from 'aws-sdk-client-mock'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import type { OperateOptions } from '../../../../commands/options.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
-import {
-  findOutbox,
-  type OutboxResources,
-  requireResource,
-} from '../../../../commands/shared/aws/find-outbox.js'
+import { findOutbox, type OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 
 const DELIVERY = {
   OUTBOX_TABLE_NAME: 'table',
@@ -111,84 +107,9 @@ describe('findOutbox', () => {
     )
   })
 
-  it('reads environment variables, and lets flags override them', async () => {
-    vi.stubEnv('OUTBOX_TABLE_NAME', 'from-env')
-    vi.stubEnv('OUTBOX_SORT_KEY', '')
-    vi.stubEnv('OUTBOX_EVENT_BUS_ARN', 'arn:bus')
-    expect(await find({}, {})).toMatchObject({
-      name: 'from-env',
-      tableName: 'from-env',
-      keys: { partitionKey: 'pk' },
-      ttlAttribute: 'obExpiresAt',
-      eventBusArn: 'arn:bus',
-    })
-    expect(await find({}, { table: 'flag', sortKey: 'range', bus: 'other' })).toMatchObject({
-      name: 'flag',
-      tableName: 'flag',
-      keys: { partitionKey: 'pk', sortKey: 'range' },
-      eventBusArn: 'other',
-    })
-  })
-
-  it('ignores the variables if --table names another table than they do', async () => {
-    vi.stubEnv('OUTBOX_TABLE_NAME', 'production')
-    vi.stubEnv('OUTBOX_EVENT_BUS_ARN', 'arn:production')
-    expect((await find({}, { table: 'staging' })).eventBusArn).toBeUndefined()
-    expect((await find({}, { table: 'production' })).eventBusArn).toBe('arn:production')
-    vi.stubEnv('OUTBOX_TABLE_NAME', '')
-    expect((await find({}, { table: 'staging' })).eventBusArn).toBe('arn:production')
-  })
-
-  it.each([
-    ['--table', { table: 'staging' }],
-    ['--relay-mapping', { relayMapping: 'staging' }],
-    ['--dead-letter-queue', { deadLetterQueue: 'staging' }],
-    ['--redrive-queue', { redriveQueue: 'staging' }],
-    ['--relay-failure-queue', { relayFailureQueue: 'staging' }],
-  ])('refuses %s for a part that the outbox in OUTBOX_STACK does not have', async (flag, part) => {
-    const found = find(
-      { Shop: functionsOf('Shop-Outbox-1') },
-      { stack: 'Shop', isStackImplied: true, ...part },
-    )
-    await expect(found).rejects.toThrow(
-      `${flag} may name a part of another outbox than the one in OUTBOX_STACK (Shop)`,
-    )
-  })
-
-  it("accepts OUTBOX_STACK with that outbox's table, and with any bus", async () => {
-    const options = { stack: 'Shop', isStackImplied: true, table: 'table', bus: 'other' } as const
-    expect(await find({ Shop: functionsOf('Shop-Outbox-1') }, options)).toMatchObject({
-      eventBusArn: 'other',
-    })
-  })
-
-  it("takes the outbox's name from --outbox when there is no stack", async () => {
-    expect((await find({}, { table: 'table', outbox: 'Shop-Orders' })).name).toBe('Shop-Orders')
-    vi.stubEnv('OUTBOX_NAME', 'Shop-Stock')
-    expect((await find({}, { table: 'table', outbox: 'Shop-Orders' })).name).toBe('Shop-Orders')
-    expect((await find({}, { table: 'table', outbox: 'Stock' })).name).toBe('Shop-Stock')
-  })
-
-  it('lets flags override what it finds in the stack', async () => {
-    const found = await find(
-      { Shop: functionsOf('Shop-Outbox-1') },
-      { stack: 'Shop', table: 'restored', sortKey: '' },
-    )
-    expect(found).toMatchObject({
-      name: 'Shop-Outbox-1',
-      tableName: 'restored',
-      keys: { partitionKey: 'pk' },
-    })
-  })
-
-  it('names the flag to use when a resource is unknown', async () => {
-    vi.stubEnv('OUTBOX_TABLE_NAME', '')
+  it("needs a stack, even if a function's variables are set", async () => {
+    for (const [name, value] of Object.entries(DELIVERY)) vi.stubEnv(name, value)
     await expect(find({}, {})).rejects.toThrow('No outbox was specified. Use --stack')
-    const outbox = await find({}, { table: 'table' })
-    expect(() => requireResource(outbox, 'eventBusArn')).toThrow(
-      'Cannot find the event bus. Use --bus <name> or --stack',
-    )
-    expect(requireResource({ ...outbox, eventBusArn: 'bus' }, 'eventBusArn')).toBe('bus')
   })
 })
 
