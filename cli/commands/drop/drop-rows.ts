@@ -79,11 +79,9 @@ async function removeNotices(
   rows: readonly SelectedRow[],
   options: DropOptions,
 ): Promise<string | null> {
-  const { deadLetterQueueUrl } = outbox
   if (rows.length === 0) return null
-  if (deadLetterQueueUrl === undefined) return 'The dead-letter queue is not known'
   try {
-    const { deleted, isComplete } = await deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, rows, {
+    const { deleted, isComplete } = await deleteNotices(clients, outbox, rows, {
       clock: systemClock,
       waits: true,
     })

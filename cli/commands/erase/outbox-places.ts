@@ -46,7 +46,7 @@ export async function searchTable(context: Context, aggregate: AggregateName): P
   const published = rows
     .map((row, at) => ({ ...row, publishedAt: Date.parse(String(states[at]?.[ATTRIBUTE.publishedAt])) }))
     .filter(({ status }) => status === 'published')
-  const copied = states.filter((state) => isBeingCopied(state, context)).length
+  const copied = states.filter((state) => hasWorkers(context) && isBeingCopied(state, context)).length
   const late = copied === 0 ? [] : [`${plural(copied, 'event')} would be left: ${BEING_COPIED}`]
   return {
     aggregate,
@@ -73,14 +73,14 @@ export async function eraseRows(
 ): Promise<Finding> {
   const { options } = context
   const { aggregate, rows } = found
+  const remove = hasWorkers(context) ? deleteUnlessCopied : deleteRow
   const deleted = new Set<string>()
   const refused = new Map<string, string>()
   for (const { eventId, status } of rows) {
     if (isInterrupted()) break
     if (status !== 'published' && options.undelivered !== true) continue
     if (isKept(aggregate, eventId)) continue
-    if (await deleteUnlessCopied(context, { ...aggregate, eventId }, status === 'published'))
-      deleted.add(eventId)
+    if (await remove(context, { ...aggregate, eventId }, status === 'published')) deleted.add(eventId)
     else refused.set(eventId, status)
   }
   const left = await readRows(context, aggregate)
@@ -90,6 +90,17 @@ export async function eraseRows(
   // The index can still show a deleted row.
   const kept = left.events.map(({ eventId }) => eventId).filter((eventId) => !deleted.has(eventId))
   return { ...found, events: deleted.size, kept, gaps: [...left.gaps, ...late].map(notReached) }
+}
+
+/** With `--table`, the relay and the sweeper are gone. A row that was left for them would stay forever. */
+function hasWorkers({ options }: Context): boolean {
+  return options.table === undefined
+}
+
+async function deleteRow({ clients, outbox }: Context, row: RowIdentity): Promise<true> {
+  const Key = keyAttributes(rowKey(row, outbox.keys), outbox.keys)
+  await clients.documents.send(new DeleteCommand({ TableName: outbox.tableName, Key }))
+  return true
 }
 
 async function readRows({ clients, outbox }: Context, aggregate: AggregateName): Promise<FoundEvents> {
@@ -137,8 +148,7 @@ async function readStates(
 }
 
 /** Predicts the condition of `deleteUnlessCopied`, for the plan. */
-function isBeingCopied(row: StoredRow | undefined, { clock, options }: Context): boolean {
-  if (options.table !== undefined) return false
+function isBeingCopied(row: StoredRow | undefined, { clock }: Context): boolean {
   const owner = ownerOf(String(row?.[ATTRIBUTE.shard]))
   const isDue = String(row?.[ATTRIBUTE.due]) < dueBy(clock.now() + CLOCK_SLACK)
   return owner === OWNER.notice || (owner === OWNER.archive && isDue)
@@ -147,36 +157,32 @@ function isBeingCopied(row: StoredRow | undefined, { clock, options }: Context):
 /**
  * Leaves a row that a worker may have read for the archive or a notice. The copy could be written after this run, and
  * the row is the next run's only sign of the copy. A row that has just been published stays for the same reason.
- * With `--table` there is no condition, because no worker is left, and such a row would stay forever.
  *
  * @returns whether the row is gone
  */
 async function deleteUnlessCopied(
-  { clients, outbox, options, clock }: Context,
+  { clients, outbox, clock }: Context,
   row: RowIdentity,
   wasPublished: boolean,
 ): Promise<boolean> {
   const copied = 'begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon)'
-  const condition = {
-    ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
-    ExpressionAttributeNames: {
-      '#shard': ATTRIBUTE.shard,
-      '#due': ATTRIBUTE.due,
-      '#status': ATTRIBUTE.status,
-    },
-    ExpressionAttributeValues: {
-      ':published': 'PUBLISHED',
-      ':notice': `${OWNER.notice}#`,
-      ':archive': `${OWNER.archive}#`,
-      ':soon': dueBy(clock.now() + CLOCK_SLACK),
-    },
-  }
   try {
     await clients.documents.send(
       new DeleteCommand({
         TableName: outbox.tableName,
         Key: keyAttributes(rowKey(row, outbox.keys), outbox.keys),
-        ...(options.table === undefined && condition),
+        ConditionExpression: `NOT (${copied} OR (attribute_exists(#status) AND #status ${wasPublished ? '<>' : '='} :published))`,
+        ExpressionAttributeNames: {
+          '#shard': ATTRIBUTE.shard,
+          '#due': ATTRIBUTE.due,
+          '#status': ATTRIBUTE.status,
+        },
+        ExpressionAttributeValues: {
+          ':published': 'PUBLISHED',
+          ':notice': `${OWNER.notice}#`,
+          ':archive': `${OWNER.archive}#`,
+          ':soon': dueBy(clock.now() + CLOCK_SLACK),
+        },
       }),
     )
     return true

@@ -19,8 +19,8 @@ import type { RedriveOptions } from './options.js'
 
 export interface Redriven {
   readonly outcomes: readonly RedriveOutcome[]
-  /** The result of deleting the notices, or why that failed. Undefined if the dead-letter queue is unknown. */
-  readonly notices: Browsed | string | undefined
+  /** The result of deleting the notices, or why that failed. */
+  readonly notices: Browsed | string
   /** Whether a dead letter's row may have been deleted. */
   readonly mayHaveOrphans: boolean
 }
@@ -70,12 +70,10 @@ async function deleteRedrivenNotices(
   clients: AwsClients,
   outbox: OutboxResources,
   outcomes: readonly RedriveOutcome[],
-): Promise<Browsed | undefined> {
-  const { deadLetterQueueUrl } = outbox
-  if (deadLetterQueueUrl === undefined) return undefined
+): Promise<Browsed> {
   const redriven = outcomes.filter(({ outcome }) => outcome === 'redriven').map(({ row }) => row)
   if (redriven.length === 0) return { deleted: 0, isComplete: true, isCut: false }
-  return deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, redriven, { clock: systemClock })
+  return deleteNotices(clients, outbox, redriven, { clock: systemClock })
 }
 
 /** The number of rows written between checks for an interruption. */

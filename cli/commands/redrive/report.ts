@@ -21,7 +21,7 @@ interface RedriveReport {
   readonly missing: readonly string[]
   /** Selected but not tried, because the run was interrupted. */
   readonly left: number
-  /** Null if the dead-letter queue is unknown or `noticesError` is set. */
+  /** Null if `noticesError` is set. */
   readonly noticesDeleted: number | null
   /** Why some notices may not have been deleted. This is harmless, because their events were still redriven. */
   readonly noticesError: string | null
@@ -73,7 +73,7 @@ function noticeWarnings({ notices, mayHaveOrphans }: Redriven, { redriven }: Red
       'The events above were redriven. Their notices could not be deleted from the dead-letter queue, ' +
         `which is harmless: ${notices}`,
     )
-  else if (notices?.isComplete === false && notices.deleted < redriven)
+  else if (!notices.isComplete && notices.deleted < redriven)
     warnings.push(
       'The dead-letter queue was not read completely, so notices of redriven events may stay in it',
     )
@@ -116,7 +116,6 @@ function redriveLines({
   missing,
   left,
   noticesDeleted,
-  noticesError,
   events,
 }: RedriveReport): string[] {
   const bad = events.filter(({ outcome }) => outcome !== 'redriven')
@@ -128,14 +127,10 @@ function redriveLines({
     ),
     ...missing.map(missingLine),
     `${redriven} redriven, ${lost} skipped, ${failed} failed, ${missing.length} missing${left > 0 ? `, ${left} left: run it again` : ''}`,
-    ...(noticesError === null ? [noticesLine(noticesDeleted)] : []),
+    ...(noticesDeleted === null
+      ? []
+      : [`${plural(noticesDeleted, 'notice')} deleted from the dead-letter queue`]),
   ]
-}
-
-function noticesLine(deleted: number | null): string {
-  return deleted === null
-    ? 'The dead-letter queue is not known: its notices stay, and are harmless'
-    : `${plural(deleted, 'notice')} deleted from the dead-letter queue`
 }
 
 const DAY_SECONDS = 24 * 60 * 60

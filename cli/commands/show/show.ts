@@ -61,10 +61,8 @@ export async function readEvent(
       filterHints({ aggregate }),
     )
   const diedAt = deathOfItem(item)
-  const { deadLetterQueueUrl } = outbox
-  if (!notice || diedAt === undefined || deadLetterQueueUrl === undefined) return { event }
-  const queue = { ...outbox, deadLetterQueueUrl }
-  return { event, notice: await findNotice(clients, queue, { key, diedAt }, systemClock) }
+  if (!notice || diedAt === undefined || outbox.deadLetterQueueUrl === undefined) return { event }
+  return { event, notice: await findNotice(clients, outbox, { key, diedAt }, systemClock) }
 }
 
 async function keyInIndex(

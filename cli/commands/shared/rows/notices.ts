@@ -5,7 +5,7 @@ import { CliError } from '../../errors.js'
 import { plural } from '../../text.js'
 import { type Browsed, browseQueue, MAX_BROWSED_MESSAGES } from '../aws/browse-queue.js'
 import type { AwsClients } from '../aws/clients.js'
-import type { OutboxResources } from '../aws/find-outbox.js'
+import { type OutboxResources, requireResource } from '../aws/find-outbox.js'
 import type { SelectedRow } from './row-summary.js'
 
 /** Identifies a notice. The row's key is not enough, because a row can die twice. */
@@ -29,14 +29,14 @@ export type NoticePlace = 'inQueue' | 'notInQueue' | 'unknown'
 /** Searches the dead-letter queue for a notice, and leaves all messages in the queue. @throws the SDK's error */
 export async function findNotice(
   clients: AwsClients,
-  outbox: OutboxResources & { readonly deadLetterQueueUrl: string },
+  outbox: OutboxResources,
   death: DeathName,
   clock: Clock,
 ): Promise<NoticePlace> {
   const wanted = deathText(death)
   let isFound = false
   const { isComplete } = await browseQueue(clients, {
-    url: outbox.deadLetterQueueUrl,
+    url: requireResource(outbox, 'deadLetterQueueUrl'),
     maxMessages: MAX_SEARCHED_MESSAGES,
     clock,
     visit: ({ Body }) => {
@@ -56,7 +56,7 @@ export async function findNotice(
  */
 export async function deleteNotices(
   clients: AwsClients,
-  outbox: OutboxResources & { readonly deadLetterQueueUrl: string },
+  outbox: OutboxResources,
   rows: readonly SelectedRow[],
   timing: { readonly clock: Clock; readonly waits?: boolean },
 ): Promise<Browsed> {
@@ -66,7 +66,7 @@ export async function deleteNotices(
   const found = new Set<string>()
   let chosen = 0
   const browsed = await browseQueue(clients, {
-    url: outbox.deadLetterQueueUrl,
+    url: requireResource(outbox, 'deadLetterQueueUrl'),
     maxMessages: MAX_BROWSED_MESSAGES,
     ...timing,
     visit: ({ Body }) => {
