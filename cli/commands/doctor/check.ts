@@ -1,4 +1,3 @@
-import { noteDenial } from '../denied-reads.js'
 import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { inlineCommand } from '../printed-command.js'
@@ -71,9 +70,8 @@ export function undoManualChange({ stack }: Pick<OutboxResources, 'stack'>): str
   )
 }
 
-/** Says why a check of the app's own resources could not run, and notes a denial. */
+/** Says why a check of the app's own resources could not run. */
 export function unanswered(error: unknown, options: OperateOptions): Answer {
-  noteDenial(error)
   if (!isDenied(error)) return unknown(errorLine(error, options))
   const key = deniedKey(error)
   if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)

@@ -6,6 +6,7 @@ import { ATTRIBUTE, OWNER, OWNER_INDEX } from '../../../lib/store/layout.js'
 import { type IndexCursor, type IndexEntry, OwnerIndex } from '../../../lib/store/owner-index.js'
 import { keyOf, SHARD_NAMES, shardKey } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { isDenied } from '../errors.js'
 import type { ConsumerOptions } from '../options.js'
 import type { AwsClients } from '../shared/aws/clients.js'
@@ -107,10 +108,12 @@ async function subscribersOf({
 }: Deployment): Promise<Subscribers> {
   const api = await clients.customBus()
   const all = await accountSubscribers()
-  const onBus = await api.subscribers(outboxBuses(outbox).custom).catch((error: unknown) => {
-    if (isDenied(error) || isNotFound(error)) return []
-    throw error
-  })
+  const onBus = await ignoreDenials(() => api.subscribers(outboxBuses(outbox).custom)).catch(
+    (error: unknown) => {
+      if (isDenied(error) || isNotFound(error)) return []
+      throw error
+    },
+  )
   return {
     all,
     inStack:

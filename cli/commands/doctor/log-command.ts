@@ -1,4 +1,5 @@
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
+import { readHint } from '../denied-reads.js'
 import { awsCommand, targetedLocalCloud } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { shellWord } from '../text.js'
@@ -15,9 +16,9 @@ export async function suggestLogCommand(
   filter?: string,
 ): Promise<string | undefined> {
   if (!functionName) return undefined
-  const fn = await clients.lambda
-    .send(new GetFunctionConfigurationCommand({ FunctionName: functionName }))
-    .catch(() => undefined)
+  const fn = await readHint(() =>
+    clients.lambda.send(new GetFunctionConfigurationCommand({ FunctionName: functionName })),
+  )
   if (fn === undefined) return undefined
   const group = shellWord(fn.LoggingConfig?.LogGroup ?? `/aws/lambda/${functionName}`)
   const flag = filter === undefined ? '' : ` --filter-pattern ${shellWord(filter)}`

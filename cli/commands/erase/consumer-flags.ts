@@ -1,5 +1,6 @@
 // Other commands find a consumer of only unlisted sources through its stack, so a printed command must name that stack.
 
+import { readHint } from '../denied-reads.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Account } from '../shared/deployment/deployment.js'
 import { parseStackName } from '../shared/deployment/stack-history.js'
@@ -10,7 +11,7 @@ export async function findConsumerStack(
   { owningStack }: Account,
   { functionName }: Pick<Consumer, 'functionName'>,
 ): Promise<string | null> {
-  const stackId = functionName && (await owningStack(functionName).catch(() => undefined))
+  const stackId = functionName && (await readHint(() => owningStack(functionName)))
   return stackId ? parseStackName(stackId) : null
 }
 

@@ -2,7 +2,6 @@
 
 import { ListArchivesCommand } from '@aws-sdk/client-eventbridge'
 import { paginate } from '../../../lib/aws/paginate.js'
-import { noteDenial } from '../denied-reads.js'
 import { outboxBuses } from '../shared/aws/outbox-buses.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
@@ -35,10 +34,7 @@ export async function readDeployedCopies(
   consumers: readonly Consumer[],
 ): Promise<OtherCopy[]> {
   const orUnknown = (place: string, copies: Promise<OtherCopy[]>): Promise<OtherCopy[]> =>
-    copies.catch((error: unknown) => {
-      noteDenial(error)
-      return [events(place, `unknown: ${whyFailed(error, context)}`)]
-    })
+    copies.catch((error: unknown) => [events(place, `unknown: ${whyFailed(error, context)}`)])
   const read = await Promise.all([
     orUnknown('bus', onBuses(context)),
     ...consumers.map((one) => orUnknown(`consumer ${one.name}`, ofConsumer(context, one))),

@@ -1,5 +1,6 @@
 // Names the alarms that a pause causes. An app can have all alarms, the recommended ones or none, so this reads which exist.
 
+import { readHint } from '../denied-reads.js'
 import { monitoredName } from '../shared/aws/find-outbox.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
@@ -35,7 +36,7 @@ export async function readAlarmNames(
   { alarms, outbox }: Scope,
   consumer?: Consumer,
 ): Promise<string[] | null> {
-  const all = await alarms().catch(() => undefined)
+  const all = await readHint(alarms)
   if (all === undefined) return null
   return [
     ...(outbox ? all.ofOutbox(monitoredName(outbox)) : []),

@@ -1,6 +1,7 @@
 import { Command } from 'commander'
 import { systemClock } from '../../../lib/util/clock.js'
 import { stackArgument } from '../arguments.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { runChange } from '../frame.js'
 import { tidy } from '../input-text.js'
 import { withOperateOptions } from '../options.js'
@@ -55,7 +56,7 @@ export function recoverCommand(terminal: Terminal, ended: (code: ExitCode) => vo
           }
           const deployment = createDeployment(clients, outbox)
           const { custom } = outboxBuses(outbox)
-          return custom === undefined || (await hasForeignRule(deployment, request))
+          return custom === undefined || (await ignoreDenials(() => hasForeignRule(deployment, request)))
             ? fromRule(deployment)
             : runChange(
                 recover({ clients, outbox, ...request }, deployment, custom),

@@ -1,4 +1,5 @@
 import { systemClock } from '../../../lib/util/clock.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { CliError } from '../errors.js'
 import type { Feedback, Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
@@ -55,7 +56,7 @@ export function recoverClassic(scope: Scope, run: Request): Operation<ClassicPla
 async function makePlan(scope: Scope, run: Request): Promise<ClassicPlan> {
   const { name, options } = run
   const consumer = await findOwnOrForeign(scope, name, options)
-  const route = await findRuleRoute(scope, run, consumer)
+  const route = await ignoreDenials(() => findRuleRoute(scope, run, consumer))
   const [arn] = route?.undeliveredArns ?? []
   if (route === undefined || arn === undefined)
     throw new CliError(

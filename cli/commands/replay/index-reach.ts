@@ -1,5 +1,4 @@
 import { earliestPublication, type ReplayFilters } from '../../replay/filters.js'
-import { noteDenial } from '../denied-reads.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { readOtherRegions, readRetentionPeriods } from '../shared/rows/published-rows.js'
 import { dueSpans, isAllIndexed, periodsIn } from '../shared/rows/retention-periods.js'
@@ -19,7 +18,7 @@ export async function readIndexReach(
   now: number,
 ): Promise<IndexReach> {
   const read = await Promise.all([readRetentionPeriods(deployment, now), readOtherRegions(deployment)]).catch(
-    noteDenial,
+    () => undefined,
   )
   if (read === undefined) return {}
   const [periods, otherRegions] = read

@@ -2,7 +2,8 @@
 // those events for new ones, and neither its inbox nor `onReplay: 'ignore'` can stop a second mail. That is harmless
 // only if the receiver's inbox would know that an event had been handled. Any other replay needs `--may-publish`.
 
-import { ignoreDenials } from '../denied-reads.js'
+import { describeDenials, ignoreDenials, trackDenials } from '../denied-reads.js'
+import { isInApp } from '../shared/deployment/app-stacks.js'
 import type { Consumer, ConsumerAddress } from '../shared/deployment/consumer.js'
 import { isSameQueue } from '../shared/deployment/consumer-queue.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
@@ -38,8 +39,15 @@ export async function describeRepublishing(
   now: number,
 ): Promise<string | undefined> {
   if (replay.before?.isStarted) return undefined
+  const { receivers, denials } = await trackDenials(async () => ({
+    receivers: await findReceivers(deployment, to),
+    denials: await describeDenials((part) => isInApp(deployment, part)),
+  }))
+  // An exit code would come too late, after the events were sent.
+  if (denials !== undefined)
+    return `cannot tell whether a receiver can publish events. ${denials.what}: ${denials.fix}. Until then, a real run needs --may-publish`
   const names: string[] = []
-  for (const consumer of await findReceivers(deployment, to)) {
+  for (const consumer of receivers) {
     if (!consumer.canPublish) continue
     // A role that may replay need not read the stack's events or the inbox. It then needs the flag.
     const isUnknown = await ignoreDenials(async () =>

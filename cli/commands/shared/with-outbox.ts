@@ -5,7 +5,7 @@ import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { rowKey } from '../../../lib/store/row.js'
 import type { AggregateName } from '../arguments.js'
-import { failAfterDenials } from '../denied-reads.js'
+import { failAfterDenials, ignoreDenials, trackDenials } from '../denied-reads.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { withCommandTarget } from '../printed-command.js'
@@ -15,6 +15,8 @@ import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
 import { findOutbox, OnlyConsumers, type OutboxResources } from './aws/find-outbox.js'
 import { warnOfIgnoredVariables } from './aws/ignored-variables.js'
 import { assertTableKeys } from './aws/table-keys.js'
+import { isInApp } from './deployment/app-stacks.js'
+import { createAccount } from './deployment/deployment.js'
 import { selectRows } from './rows/select-rows.js'
 
 interface Needs {
@@ -25,7 +27,7 @@ interface Needs {
 }
 
 /**
- * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1. So does a noted denial.
+ * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1. So does a denied read.
  *
  * @param work receives the options with `--aggregate` resolved
  */
@@ -43,6 +45,9 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       close = clients.close
       // Checks the Region's spelling first, because CloudFormation would blame the credentials.
       if (options.stack !== undefined) await clients.region()
+      const account = createAccount(clients)
+      const finish = (code: ExitCode, outbox?: OutboxResources): Promise<ExitCode> =>
+        failAfterDenials(code, terminal, (part) => isInApp({ ...account, outbox }, part))
       let outbox: OutboxResources
       try {
         outbox = await findOutbox(clients, options)
@@ -52,7 +57,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
         return await withConfirmationPlace(
           () => describePlace(clients, error.account),
           () => withoutOutbox(clients, error.stackName),
-        )
+        ).then(finish)
       }
       if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
       const aggregate =
@@ -60,7 +65,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       return await withConfirmationPlace(
         () => describePlace(clients, outbox.account),
         () => work(clients, outbox, aggregate === undefined ? options : { ...options, aggregate }),
-      )
+      ).then((code) => finish(code, outbox))
     } catch (error) {
       terminal.error(printable(errorLine(error, options)))
       return EXIT_CODE.failed
@@ -68,7 +73,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       close?.()
     }
   }
-  return withCommandTarget(options, () => failAfterDenials(terminal, run))
+  return withCommandTarget(options, () => trackDenials(run))
 }
 
 /** Leaves out the account if neither the stack nor the credentials name it, because STS may be out of reach. */
@@ -105,7 +110,8 @@ export async function resolveAggregate(
   // If the type contains a slash, the user wrote it as %2F, so the split is not ambiguous.
   if (aggregateType.includes('/') || candidates.length < 2) return given
   try {
-    for (const candidate of candidates) if (await hasRows(clients, outbox, candidate)) return candidate
+    for (const candidate of candidates)
+      if (await ignoreDenials(() => hasRows(clients, outbox, candidate))) return candidate
   } catch (error) {
     // Ignore a missing table or a denial, because reading the archive works without the table.
     if (!isDenied(error) && !isNotFound(error)) throw error

@@ -1,7 +1,6 @@
 // A function that reads a consumer's dead-letter queue leaves no trace of the events that it takes, so they are missing.
 // That function may have refunded an order that a resend would then ship. Only a person can tell.
 
-import { noteDenial } from '../denied-reads.js'
 import { listMappings } from '../shared/aws/mappings.js'
 import { queueAttributes } from '../shared/aws/queues.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
@@ -24,7 +23,6 @@ export async function warnOfDeadLetterReaders(
       ({ FunctionArn }) => `WARNING: ${FunctionArn?.split(':function:')[1]} ${reads}. ${RISK}`,
     )
   } catch (error) {
-    noteDenial(error)
     return [`WARNING: cannot tell whether a function ${reads}: ${describeFailure(error, options)}`]
   }
 }

@@ -30,13 +30,13 @@ async function run(words: string, denied?: string) {
 
 // The bus and the outbox's variables lead to the app's own consumers. These two calls look for other apps' stacks.
 const [STACK_SEARCH, ALARMS] = ['cloudformation:DescribeStackResources', 'cloudwatch:DescribeAlarms']
-// A listing, the index's queries and the stack's events give the same answers.
+// A listing, the index's queries and a named consumer's stack give the same answers.
 const [MAPPING, SCAN, TARGETS] = ['lambda:GetEventSourceMapping', 'dynamodb:Scan', 'events:ListTargetsByRule']
 
 it.each<[command: string, harmless: string[]]>([
   ['status', [STACK_SEARCH, ALARMS, SCAN, MAPPING]],
   ['history Order/good', [STACK_SEARCH, ALARMS]],
-  ['verify', [STACK_SEARCH, TARGETS]],
+  ['verify', [STACK_SEARCH]],
   ['list --status published --aggregate Order/good', []],
   ['list --status dead --consumer Shipping', []],
   ['show HANDLED --aggregate Order/good', []],
@@ -46,8 +46,7 @@ it.each<[command: string, harmless: string[]]>([
   ['drop --consumer Shipping --all --dry-run', []],
   ['drop --history', []],
   ['skip Order/bad --consumer Shipping --to 2 --force --dry-run', []],
-  // A role that may replay to the bus need not be able to find its consumers.
-  ['replay --aggregate Order/good --dry-run', ['events:ListRules', TARGETS]],
+  ['replay --aggregate Order/good --dry-run', []],
   ['replay --since 1h --to Shipping --subscribed --dry-run', [STACK_SEARCH, ALARMS, TARGETS, MAPPING]],
   ['replay --history', []],
   ['recover Shipping --dry-run', [STACK_SEARCH, ALARMS]],

@@ -1,55 +1,99 @@
+import { DisableRuleCommand, EventBridgeClient, ListRulesCommand } from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
 import {
+  describeDenials,
   failAfterDenials,
   ignoreDenials,
-  MissingPermission,
-  noteDenial,
+  noteDeniedAction,
+  readHint,
+  readIfAllowed,
+  trackDenials,
 } from '../../commands/denied-reads.js'
-import { CliError } from '../../commands/errors.js'
+import { withCallNames } from '../../commands/shared/aws/clients.js'
+import { once } from '../../commands/shared/deployment/deployment.js'
 import type { ExitCode } from '../../commands/terminal.js'
 
-function denial(owner: string): Error {
+/** Sends a command through the middleware. The call fails, and nothing leaves the process. */
+function fail(command: object = new ListRulesCommand({}), owner = '111', type = 'AccessDeniedException') {
   const message = `User: arn:aws:sts::111:assumed-role/Ops/ada is not authorized to perform: events:ListRules on resource: arn:aws:events:eu-west-1:${owner}:event-bus/shop`
-  return Object.assign(new Error(message), { name: 'AccessDeniedException' })
+  const body = Buffer.from(JSON.stringify({ __type: type, message }))
+  const client = new EventBridgeClient({
+    region: 'eu-west-1',
+    credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
+    requestHandler: { handle: async () => ({ response: { statusCode: 400, headers: {}, body } }) },
+  })
+  return withCallNames(client).send(command as ListRulesCommand)
 }
 
-async function run(work: () => unknown, code: ExitCode = 0) {
+const isInApp = async (part: object) => 'stack' in part && part.stack === 'Shop'
+
+/** Runs a command that swallows every error. */
+function run(work: () => unknown, code: ExitCode = 0) {
   const lines: string[] = []
-  const command = async () => {
-    await work()
-    return code
-  }
-  return { code: await failAfterDenials({ error: (line) => void lines.push(line) }, command), lines }
+  return trackDenials(async () => {
+    await Promise.resolve(work()).catch(() => undefined)
+    return { code: await failAfterDenials(code, { error: (line) => void lines.push(line) }, isInApp), lines }
+  })
 }
 
-it.each([
-  ['a denial', denial('111'), 'events:ListRules'],
+it.each<[string, () => unknown]>([
+  ['a denied read whose error it has swallowed', () => fail()],
+  ["a denied read of the app's stack", () => trackDenials(fail, { stack: 'Shop' })],
+  ['a denied read whose opt-out does not apply', () => ignoreDenials(fail, false)],
   [
-    'an error that a denial caused',
-    new CliError('Cannot read it', { cause: denial('111') }),
-    'events:ListRules',
+    'a cached denial that a hint has met first',
+    async () => {
+      const rules = once(fail)
+      await readHint(rules)
+      await rules()
+    },
   ],
-  ['a missing right to decrypt', new MissingPermission('Cannot read it', 'kms:Decrypt'), 'kms:Decrypt'],
-])('fails a command after %s, and names the action', async (_, error, action) => {
-  expect(await run(() => noteDenial(error))).toEqual({
+  [
+    "a cached denial that the read of another app's stack has met first",
+    () => trackDenials(once(fail), { stack: 'Team' }),
+  ],
+])('fails a command after %s, and names the action', async (_, work) => {
+  expect(await run(work)).toEqual({
     code: 1,
-    lines: [expect.stringContaining(`you lack permission for ${action}: deploy`)],
+    lines: [expect.stringContaining('you lack permission for events:ListRules: deploy `outbox.grantOnCall')],
   })
 })
 
-it.each([
-  ['another kind of error', () => noteDenial(new Error('slow down'))],
-  ["a denial of another account's resource", () => noteDenial(denial('222'))],
-  ['a denial of a read for a hint', () => ignoreDenials(async () => noteDenial(denial('111')))],
+it("names the key's grant for a missing right to decrypt", async () => {
+  const { lines } = await run(() => noteDeniedAction('kms:Decrypt'))
+  expect(lines).toEqual([expect.stringContaining('kms:Decrypt: deploy `key.grantDecrypt(role)`')])
+})
+
+it.each<[string, () => unknown]>([
+  ['another kind of error', () => fail(undefined, '111', 'ResourceNotFoundException')],
+  ['a denied write, which its caller reports', () => fail(new DisableRuleCommand({ Name: 'Mail' }))],
+  ["a denial of another account's resource", () => fail(undefined, '222')],
+  ["a denial of another app's stack", () => trackDenials(fail, { stack: 'Team' })],
+  ['a denial of a read for a hint', () => readHint(fail)],
+  ['a cached denial that only hints have met', () => readHint(once(fail))],
+  ['a denial of a read that has a substitute', () => readIfAllowed(fail)],
 ])('lets a command succeed after %s', async (_, work) => {
   expect(await run(work)).toEqual({ code: 0, lines: [] })
 })
 
+it('passes on any other error of a read that has a substitute', async () => {
+  await expect(readIfAllowed(() => fail(undefined, '111', 'ResourceNotFoundException'))).rejects.toThrow()
+})
+
+it("shows a step only its own denials, and keeps the command's", async () => {
+  let ofStep: unknown = 'not asked'
+  const { code } = await run(async () => {
+    noteDeniedAction('sqs:GetQueueUrl')
+    ofStep = await trackDenials(() => describeDenials(isInApp))
+  })
+  expect([code, ofStep]).toEqual([1, undefined])
+})
+
 it('adds nothing to a command that has failed already', async () => {
-  expect(await run(() => noteDenial(denial('111')), 1)).toEqual({ code: 1, lines: [] })
+  expect(await run(fail, 1)).toEqual({ code: 1, lines: [] })
 })
 
 it('keeps the denials of two commands apart', async () => {
-  const results = await Promise.all([run(() => noteDenial(denial('111'))), run(() => undefined)])
+  const results = await Promise.all([run(fail), run(() => undefined)])
   expect(results.map(({ code }) => code)).toEqual([1, 0])
 })

@@ -2,6 +2,7 @@
 // deletes that subscription after 48 hours.
 
 import { errorName } from '../../../../lib/errors.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { errorLine, isDenied } from '../../errors.js'
 import { awsCommand } from '../../printed-command.js'
 import { type AwsClients, withCallNames } from '../../shared/aws/clients.js'
@@ -43,7 +44,7 @@ async function listTopics({ outbox, alarms, consumers }: Context): Promise<strin
 async function checkTopic(arn: string, { clients, options }: Context): Promise<Answer[]> {
   const name = arn.slice(arn.lastIndexOf(':') + 1)
   try {
-    return [judgeSubscriptions(name, arn, await readAttributes(clients, arn))]
+    return [judgeSubscriptions(name, arn, await ignoreDenials(() => readAttributes(clients, arn)))]
   } catch (error) {
     // The local cloud has no SNS, so its topics have nothing to confirm.
     if (errorName(error) === 'UnknownOperationException') return []
@@ -55,7 +56,7 @@ async function checkTopic(arn: string, { clients, options }: Context): Promise<A
         ),
       ]
     const what = `Cannot tell whether anyone subscribes to ${name}`
-    // A denial is not noted, because the topic can be another team's, and our grants cover only `monitoring.topic`.
+    // A denial does not count, because the topic can be another team's, and our grants cover only `monitoring.topic`.
     return [
       isDenied(error)
         ? unknown(what, `allow your role sns:GetTopicAttributes on ${arn}`)

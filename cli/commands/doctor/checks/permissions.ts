@@ -1,7 +1,6 @@
 import { BatchGetCommand, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX, PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes, rowKey } from '../../../../lib/store/row.js'
-import { noteDenial } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import { ownMetric, readMetrics } from '../../shared/aws/metrics.js'
 import { type Answer, type Check, ok, unknown } from '../check.js'
@@ -39,7 +38,6 @@ export const permissions: Check = {
       try {
         await read(context)
       } catch (error) {
-        noteDenial(error)
         // The other checks report all other errors.
         if (isDenied(error))
           denied.push(unknown(`You lack permission for ${action}`, `add ${action} to your role`))

@@ -1,6 +1,7 @@
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb'
 import { isNotFound } from '../../../../lib/errors.js'
 import { filtersByItem, sharedStreamAdvice } from '../../../../lib/table-advice.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { AwsClients } from '../../shared/aws/clients.js'
 import { listMappings, type Mapping } from '../../shared/aws/mappings.js'
@@ -19,7 +20,7 @@ export const sharedStream: Check<ConsumerContext & Partial<Pick<DoctorContext, '
     const tableNames = [outbox?.tableName, ...read.map(({ consumer }) => consumer?.inbox?.tableName)]
     const answers: Answer[] = []
     for (const tableName of new Set(tableNames.flatMap((name) => name ?? [])))
-      for (const mapping of await listStreamMappings(clients, tableName)) {
+      for (const mapping of await ignoreDenials(() => listStreamMappings(clients, tableName))) {
         const functionName = mapping.FunctionArn?.replace(/^.*?:function:/, '') ?? ''
         if (functionName === outbox?.relayFunctionName || !getsEveryItem(mapping)) continue
         const { what, fix } = sharedStreamAdvice(functionName, tableName)

@@ -1,5 +1,6 @@
 // Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
 
+import { ignoreDenials } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import { awsCommand, inlineCommand } from '../../printed-command.js'
 import type { Subscriber } from '../../shared/aws/custom-bus.js'
@@ -89,7 +90,8 @@ export async function checkUndelivered(
     try {
       const arn = await findArn()
       if (arn === undefined) continue
-      const count = await queueDepth(clients, queueUrl(clients, arn))
+      // No grant covers a plain target's queue, and the check `consumers` counts a consumer's too.
+      const count = await ignoreDenials(() => queueDepth(clients, queueUrl(clients, arn)))
       if (count === null)
         findings.push(
           problem(`${owner} drops what it cannot deliver, because ${arn} is gone`, 'create the queue again'),

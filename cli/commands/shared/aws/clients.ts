@@ -8,6 +8,7 @@ import { SQSClient } from '@aws-sdk/client-sqs'
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, storeDocumentClient } from '../../../../lib/aws/clients.js'
+import { noteDenial } from '../../denied-reads.js'
 import { CliError, FAILED_CALLS } from '../../errors.js'
 import { isAwsRegion, isHttpUrl, tidy } from '../../input-text.js'
 import type { OperateOptions } from '../../options.js'
@@ -134,7 +135,9 @@ export function assertEndpointVariable(): void {
     throw new CliError(`Expected AWS_ENDPOINT_URL to start with http:// or https://, got ${shellWord(url)}`)
 }
 
-/** Records in `FAILED_CALLS` which call each of the client's errors came from. */
+const READ = /^(BatchGet|Describe|Get|Head|List|Query|Receive|Scan|TransactGet)/
+
+/** Records in `FAILED_CALLS` which call each of the client's errors came from, and notes each denied read. */
 export function withCallNames<Client extends { readonly middlewareStack: object }>(client: Client): Client {
   // The clients' middleware stacks differ only in their input and output types, which do not matter here.
   const stack = client.middlewareStack as STSClient['middlewareStack']
@@ -143,11 +146,12 @@ export function withCallNames<Client extends { readonly middlewareStack: object 
       (args) =>
         next(args).catch((error: unknown) => {
           const { protocol, hostname, port } = args.request as Pick<URL, 'protocol' | 'hostname' | 'port'>
-          if (error instanceof Error)
-            FAILED_CALLS.set(error, {
-              name: `${clientName.replace(/Client$/, '')} ${commandName.replace(/Command$/, '')}`,
-              endpoint: `${protocol}//${hostname}${port ? `:${port}` : ''}`,
-            })
+          if (!(error instanceof Error)) throw error
+          if (READ.test(commandName)) noteDenial(error)
+          FAILED_CALLS.set(error, {
+            name: `${clientName.replace(/Client$/, '')} ${commandName.replace(/Command$/, '')}`,
+            endpoint: `${protocol}//${hostname}${port ? `:${port}` : ''}`,
+          })
           throw error
         }),
     { step: 'build' },

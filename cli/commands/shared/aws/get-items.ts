@@ -4,7 +4,7 @@ import { BATCH_GET_MAX_KEYS } from '../../../../lib/limits.js'
 import { backoff } from '../../../../lib/util/backoff.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
-import { isDenied } from '../../errors.js'
+import { readIfAllowed } from '../../denied-reads.js'
 import type { AwsClients } from './clients.js'
 
 type Item = Record<string, unknown>
@@ -43,11 +43,10 @@ export async function getItems(
   const distinct = [...new Map(keys.map((key, at) => [ids[at], key])).values()]
   const found = new Map<string, Item>()
   for (const part of chunk(distinct, BATCH_GET_MAX_KEYS)) {
-    const items = await getBatch(documents, table.tableName, request, part).catch((error: unknown) => {
-      // A role that was written by hand may only have GetItem.
-      if (isDenied(error)) return getEach(documents, table.tableName, request, part)
-      throw error
-    })
+    // A role that was written by hand may only have GetItem.
+    const items =
+      (await readIfAllowed(() => getBatch(documents, table.tableName, request, part))) ??
+      (await getEach(documents, table.tableName, request, part))
     for (const item of items) found.set(idOf(item), item)
   }
   return ids.map((id) => found.get(id))

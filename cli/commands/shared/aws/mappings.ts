@@ -9,6 +9,7 @@ import {
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { isNotFound } from '../../../../lib/errors.js'
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
@@ -49,7 +50,7 @@ export async function readMapping(
   filter: MappingFilter,
 ): Promise<Mapping | undefined> {
   try {
-    return await clients.lambda.send(new GetEventSourceMappingCommand({ UUID }))
+    return await ignoreDenials(() => clients.lambda.send(new GetEventSourceMappingCommand({ UUID })))
   } catch (error) {
     if (isNotFound(error)) return undefined
     if (!isDenied(error)) throw error

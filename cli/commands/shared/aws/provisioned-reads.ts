@@ -10,7 +10,7 @@ import {
   type TableDescription,
 } from '@aws-sdk/client-dynamodb'
 import { chunk } from '../../../../lib/util/collections.js'
-import { isDenied } from '../../errors.js'
+import { readIfAllowed } from '../../denied-reads.js'
 import { isThrottled } from './patient-reads.js'
 
 const ITEM_READ = /^(BatchGetItem|GetItem|Query|Scan)Command$/
@@ -56,13 +56,8 @@ async function createQueueIfProvisioned(
   client: DynamoDBClient,
   TableName: string,
 ): Promise<ReadQueue | undefined> {
-  try {
-    const { Table = {} } = await client.send(new DescribeTableCommand({ TableName }))
-    return isProvisioned(Table) ? new ReadQueue() : undefined
-  } catch (error) {
-    if (isDenied(error)) return undefined
-    throw error
-  }
+  const described = await readIfAllowed(() => client.send(new DescribeTableCommand({ TableName })))
+  return described && isProvisioned(described.Table ?? {}) ? new ReadQueue() : undefined
 }
 
 class ReadQueue {

@@ -7,6 +7,7 @@ import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aw
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 
@@ -51,7 +52,7 @@ export class StackContents {
     const names = this.physicalIds('AWS::Lambda::Function', isWanted)
     await mapConcurrently(
       names.filter((name) => !this.#functions.has(name)),
-      async (name) => this.#functions.set(name, await this.#configuration(name)),
+      async (name) => this.#functions.set(name, await ignoreDenials(() => this.#configuration(name))),
       { concurrency: CONCURRENT_CALLS },
     )
     return names.map((name) => this.#functions.get(name)).filter(isConfiguration)
@@ -64,7 +65,7 @@ export class StackContents {
     if (denial !== undefined && !answers.some(isConfiguration)) throw denial
   }
 
-  /** The stacks below this one, at any depth. @throws the SDK's error */
+  /** The stacks below this one, at any depth. No grant covers one that has no consumer. @throws the SDK's error */
   nested(): Promise<NestedStacks> {
     this.#nested ??= this.#listNested()
     return this.#nested
@@ -75,14 +76,10 @@ export class StackContents {
     const exists = ({ ResourceStatus }: StackResourceSummary): boolean => ResourceStatus !== 'DELETE_COMPLETE'
     for (const arn of this.physicalIds('AWS::CloudFormation::Stack', exists)) {
       const name = arn.split('/')[1] ?? arn
-      const child = await StackContents.list(this.#clients, name).catch((error: unknown) => {
-        if (!isDenied(error)) throw error
-        denied.push(name)
-      })
-      if (child === undefined) continue
-      const below = await child.nested()
-      stacks.push(child, ...below.stacks)
-      denied.push(...below.denied)
+      const child = await readIfAllowed(() => StackContents.list(this.#clients, name))
+      const below = await child?.nested()
+      if (child && below) stacks.push(child, ...below.stacks)
+      denied.push(...(below?.denied ?? [name]))
     }
     return { stacks, denied }
   }

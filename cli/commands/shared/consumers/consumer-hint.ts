@@ -1,3 +1,4 @@
+import { readHint } from '../../denied-reads.js'
 import { inlineCommand } from '../../printed-command.js'
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -10,10 +11,8 @@ import { findConsumers } from '../deployment/find-consumers.js'
  * are no consumers, or if they cannot be listed.
  */
 export async function consumerHints(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
-  const { routes, unread } = await findConsumers(createDeployment(clients, outbox)).catch(() => ({
-    routes: [],
-    unread: [],
-  }))
+  const found = await readHint(() => findConsumers(createDeployment(clients, outbox)))
+  const { routes = [], unread = [] } = found ?? {}
   if (routes.length + unread.length === 0) return []
   const [only] = routes.length === 1 && unread.length === 0 ? routes : []
   const flag = `--consumer ${only === undefined ? '<name>' : shellWord(only.name)}`

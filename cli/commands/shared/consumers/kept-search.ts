@@ -1,6 +1,5 @@
 import { type KeptLetter, parseKeptKey, tagOf } from '../../../../lib/dead-letter/kept-letter.js'
 import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
-import { noteDenial } from '../../denied-reads.js'
 import type { EventFilters } from '../../filter-options.js'
 import { possibleIds } from '../rows/event-ids.js'
 import { matching } from './choose-letters.js'
@@ -66,7 +65,6 @@ export class KeptSearch {
     let unread = 0
     const noteFailure = (error: unknown): undefined => {
       failure ??= { error }
-      noteDenial(error)
     }
     const download = async (keys: readonly string[]): Promise<void> => {
       const read = await mapConcurrently(keys, (key) => this.#read(key).catch(noteFailure), {

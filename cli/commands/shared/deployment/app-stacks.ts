@@ -1,16 +1,21 @@
 // The stacks of the outbox's own app: the outbox's stack with its parents, the stacks that the outbox names, and all that
-// are nested in those.
+// are nested in those. Without an outbox, a command sees only the stack that it was given, so everything is the app's.
 
+import { consumerIn } from '../../../../lib/deployed-names.js'
+import { type AppPart, readHint } from '../../denied-reads.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
+import { outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
+import type { ConsumerAddress } from './consumer.js'
+import { isSameQueue } from './consumer-queue.js'
+import { RULE } from './deployed-route.js'
+import type { Account } from './deployment.js'
 import { parseNamedStacks } from './named-stacks.js'
+import { listConsumerParts } from './stack-constructs.js'
+import { normalizePhysicalId } from './stack-histories.js'
 import { parseStackName } from './stack-history.js'
 
-interface StackReader {
-  readonly outbox?: OutboxResources
-  readonly stack: (name: string) => Promise<StackContents>
-  readonly owningStack: (physicalId: string) => Promise<string | undefined>
-}
+type AppScope = Account & { readonly outbox?: OutboxResources }
 
 interface AppStacks {
   readonly listed: readonly StackContents[]
@@ -19,32 +24,76 @@ interface AppStacks {
 }
 
 /** A stack that cannot be listed has no function. Never throws. */
-export async function isFunctionInApp(reader: StackReader, functionName: string = ''): Promise<boolean> {
-  const { listed } = await listAppStacks(reader)
+export async function isFunctionInApp(scope: AppScope, functionName: string = ''): Promise<boolean> {
+  const { listed } = await listAppStacks(scope)
   return listed.some((stack) => stack.physicalIds('AWS::Lambda::Function').includes(functionName))
 }
 
+/** After a failed look-up, the part may be the app's, so the answer is true. Never throws. */
+export async function isInApp(scope: AppScope, part: AppPart): Promise<boolean> {
+  const { outbox } = scope
+  if (outbox === undefined) return true
+  const { listed, unlisted } = await listAppStacks(scope)
+  if ('stack' in part)
+    return [...listed.map(({ name }) => parseStackName(name)), ...unlisted].includes(
+      parseStackName(part.stack),
+    )
+  if (listed.some((stack) => hasPart(stack, part))) return true
+  if (unlisted.length === 0) return false
+  const isInUnlisted = await readHint(async () => {
+    for (const id of 'routeId' in part ? [part.routeId] : await findRouteIds(scope, outbox, part))
+      if (unlisted.includes(parseStackName((await scope.owningStack(id)) ?? ''))) return true
+    return false
+  })
+  return isInUnlisted ?? true
+}
+
+/** Only a consumer's subscriber counts, because no grant covers any other. */
+function hasPart(stack: StackContents, part: Exclude<AppPart, { stack: string }>): boolean {
+  return 'routeId' in part
+    ? stack.physicalIds(RULE).map(normalizePhysicalId).includes(part.routeId) ||
+        listConsumerParts(stack).some(({ subscriberArn }) => subscriberArn === part.routeId)
+    : stack.physicalIds('AWS::SQS::Queue').some((url) => isSameQueue(url, part.queueArn))
+}
+
+/** The physical IDs of a consumer's rules and subscribers. @throws the SDK's error */
+async function findRouteIds(
+  account: Account,
+  outbox: OutboxResources,
+  { name, queueArn }: ConsumerAddress,
+): Promise<string[]> {
+  const { classic, custom } = outboxBuses(outbox)
+  const bus = account.bus(classic)
+  const subscribers = custom === undefined ? [] : await account.accountSubscribers()
+  const ids = subscribers.filter(({ targetArn }) => targetArn === queueArn).map(({ arn }) => arn)
+  for (const rule of await bus.rules())
+    if (
+      consumerIn(rule.Description) === name &&
+      (await bus.targets(rule)).some(({ Arn }) => Arn === queueArn)
+    )
+      ids.push(normalizePhysicalId(`${classic}|${rule.Name}`))
+  return ids
+}
+
 /** Never throws. Lists one stack at a time, because CloudFormation throttles early. */
-export async function listAppStacks(reader: StackReader): Promise<AppStacks> {
+async function listAppStacks(scope: AppScope): Promise<AppStacks> {
   const [listed, unlisted]: [StackContents[], string[]] = [[], []]
-  for (const name of await findOuterStacks(reader))
-    try {
-      const root = await reader.stack(name)
-      const { stacks, denied } = await root.nested()
-      listed.push(root, ...stacks)
-      unlisted.push(...denied)
-    } catch {
-      unlisted.push(name)
-    }
+  for (const name of await findOuterStacks(scope)) {
+    const root = await readHint(() => scope.stack(name))
+    const nested = root && (await readHint(() => root.nested()))
+    if (root && nested) listed.push(root, ...nested.stacks)
+    unlisted.push(...(nested?.denied ?? [name]))
+  }
   return { listed, unlisted }
 }
 
-async function findOuterStacks({ outbox, owningStack }: StackReader): Promise<Set<string>> {
+async function findOuterStacks({ outbox, owningStack }: AppScope): Promise<Set<string>> {
   if (outbox?.stack === undefined) return new Set()
+  const findOwner = (id: string): Promise<string | undefined> => readHint(() => owningStack(id))
   const parents: string[] = []
   let child = outbox.sweeperFunctionName
   while (child !== undefined) {
-    child = await owningStack(child).catch(() => undefined)
+    child = await findOwner(child)
     if (child === undefined || parents.includes(parseStackName(child))) break
     parents.push(parseStackName(child))
   }

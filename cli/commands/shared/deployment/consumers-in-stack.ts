@@ -3,7 +3,8 @@
 
 import { PART } from '../../../../lib/deployed-names.js'
 import { systemClock } from '../../../../lib/util/clock.js'
-import { CliError, isDenied } from '../../errors.js'
+import { goOnIfDenied } from '../../denied-reads.js'
+import { CliError } from '../../errors.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'
@@ -87,9 +88,7 @@ export async function readDeployedRoute(
   { stack, undeliveredQueueNames, historyOptions }: ListedConsumer,
   onBus?: string,
 ): Promise<DeployedRoute | undefined> {
-  const history = await account.history(stack.name, historyOptions).catch((error: unknown): undefined => {
-    if (!isDenied(error)) throw error
-  })
+  const history = await account.history(stack.name, historyOptions).catch(goOnIfDenied)
   return history?.changes
     .flatMap(({ route, status }) =>
       route?.consumer === undefined || status.startsWith('DELETE_') ? [] : route,

@@ -3,6 +3,7 @@
 // `unconnected-consumers.ts` decides which of their consumers are this outbox's.
 
 import { systemClock } from '../../../../lib/util/clock.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { CliError, isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
@@ -278,7 +279,7 @@ async function orElse<T>(first: Promise<T>, second: () => Promise<T>): Promise<T
   }
 }
 
-/** A consumer that subscribes to the outbox's source comes before any other with its name. */
+/** A consumer that subscribes to the outbox's source comes before any other with its name. The role need not read the rest. */
 async function findQueueByRoute(
   deployment: Deployment,
   name: string,
@@ -287,10 +288,10 @@ async function findQueueByRoute(
 ): Promise<string> {
   const isWanted = (one: ConsumerRoute): boolean =>
     one.name === name && (queue === undefined || isSameQueue(queue, one.queueArn))
-  const subscribed = await findSubscribedRoutes(deployment)
+  const subscribed = await ignoreDenials(() => findSubscribedRoutes(deployment))
   const { routes, unread }: FoundConsumers = subscribed.routes.some(isWanted)
     ? subscribed
-    : await findConsumers(deployment, options)
+    : await ignoreDenials(() => findConsumers(deployment, options))
   const [route, other] = routes.filter(isWanted)
   const namesake = unread.find((one) => one.name === name)
   if (route !== undefined && (other ?? namesake) !== undefined) throw new SeveralConsumers(name)

@@ -2,6 +2,7 @@
 // service's events, so the command has no rows for it. In a stack without an outbox, every consumer is foreign.
 
 import { systemClock } from '../../../../lib/util/clock.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import type { ConsumerOptions } from '../../options.js'
 import type { Consumer } from './consumer.js'
 import { isSameQueue } from './consumer-queue.js'
@@ -65,7 +66,9 @@ export async function findOwnOrForeign(
     return await namedConsumer(scope, name, options)
   } catch (error) {
     if (!(error instanceof NoSuchConsumer)) throw error
-    const { routes } = await findForeignConsumers(scope, await findConsumers(scope, options), options)
+    const { routes } = await ignoreDenials(async () =>
+      findForeignConsumers(scope, await findConsumers(scope, options), options),
+    )
     const [route, other] = routes.filter((one) => one.name === name)
     if (route === undefined || other !== undefined) throw error
     return { ...(await scope.consumer(route)), foreignStack: route.listed.stack.name }

@@ -6,6 +6,7 @@ import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { parseSources } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { parseJson } from '../../../../lib/util/json.js'
+import { readHint } from '../../denied-reads.js'
 import { type OutboxResources, outboxesOfStack } from '../aws/find-outbox.js'
 import {
   asksFor,
@@ -65,7 +66,7 @@ export async function readNearMisses(
   const misses = find(rules, [outbox])
   if (stack === undefined || !misses.some(({ isMistake }) => isMistake)) return misses
   // The rule may be meant for another outbox in the stack.
-  return find(rules, [outbox, ...(await outboxesOfStack(clients, stack).catch(() => []))])
+  return find(rules, [outbox, ...((await readHint(() => outboxesOfStack(clients, stack))) ?? [])])
 }
 
 /** The sources of these outboxes, and the names of the events that were seen on the bus. */
@@ -129,13 +130,9 @@ async function readEnabledRules(bus: ClassicBus): Promise<ReadRule[] | undefined
         parseJson(rule.EventPattern),
         consumer !== undefined,
       ),
-      readTargets: () =>
-        bus.targets(rule).then(
-          (targets) => targets.map(({ Arn = '' }) => Arn),
-          () => undefined,
-        ),
+      readTargets: () => readHint(async () => (await bus.targets(rule)).map(({ Arn = '' }) => Arn)),
     }
   }
-  const rules = await bus.rules().catch(() => undefined)
+  const rules = await readHint(() => bus.rules())
   return rules?.filter((rule) => rule.State !== 'DISABLED' && mayCarryEvents(rule)).map(toReadRule)
 }

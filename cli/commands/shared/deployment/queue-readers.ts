@@ -5,6 +5,7 @@ import { CONSUMER_MARK, PART } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isMappingGone, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
+import { ignoreDenials, readHint, readIfAllowed } from '../../denied-reads.js'
 import { CliError, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -74,10 +75,8 @@ export async function findQueueInStack(
 /** Whether the consumer's rule or subscriber is known to lead to this queue. */
 async function isRouted(scope: Scope, name: string, queueArn: string): Promise<boolean> {
   if (scope.outbox === undefined) return false
-  return findSubscribedRoutes(scope, null).then(
-    ({ routes }) => routes.some((route) => route.name === name && route.queueArn === queueArn),
-    () => false,
-  )
+  const { routes = [] } = (await readHint(() => findSubscribedRoutes(scope, null))) ?? {}
+  return routes.some((route) => route.name === name && route.queueArn === queueArn)
 }
 
 /** Adds the queues of mappings that were created by hand. */
@@ -85,10 +84,7 @@ async function listMappedQueues(
   clients: AwsClients,
   { functionArn, queueArns }: StackConsumer,
 ): Promise<string[]> {
-  const mappings = await listMappings(clients, { FunctionName: functionArn }).catch((error: unknown) => {
-    if (isDenied(error)) return []
-    throw error
-  })
+  const mappings = (await readIfAllowed(() => listMappings(clients, { FunctionName: functionArn }))) ?? []
   const listed = mappings.flatMap(({ EventSourceArn: arn }) => (arn?.split(':')[2] === 'sqs' ? arn : []))
   return [...new Set([...queueArns, ...listed])]
 }
@@ -134,7 +130,7 @@ export async function findQueueReaders(
   isWanted?: ResourceTest,
 ): Promise<StackConsumer[]> {
   const ids = stack.physicalIds(MAPPING, isWanted)
-  const { readable, isAnyGone } = await readMappings(clients, ids)
+  const { readable, isAnyGone } = await ignoreDenials(() => readMappings(clients, ids))
   const mappings = readable.filter(({ sourceArn }) => sourceArn.split(':')[2] === 'sqs')
   const names = new Set(mappings.map(({ functionArn }) => functionArn.split(':')[6]))
   const functions = await stack.functions(({ PhysicalResourceId }) => names.has(PhysicalResourceId))

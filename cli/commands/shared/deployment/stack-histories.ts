@@ -1,4 +1,4 @@
-import { isDenied } from '../../errors.js'
+import { readIfAllowed } from '../../denied-reads.js'
 import { busName } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
 import { type HistoryOptions, NESTED_STACK, parseStackName, type StackHistory } from './stack-history.js'
@@ -20,8 +20,9 @@ export class StackHistories {
     const history = await this.#deployment.history(stack, this.#historyOptions)
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
-      if (type === NESTED_STACK && physicalId) await this.read(physicalId).catch(ignoreDenial)
-    if (history.id !== undefined) await this.readOwningStack(history.id).catch(ignoreDenial)
+      if (type === NESTED_STACK && physicalId) await readIfAllowed(() => this.read(physicalId))
+    const { id } = history
+    if (id !== undefined) await readIfAllowed(() => this.readOwningStack(id))
   }
 
   /** Reads the stack that has this resource, if there is one. @throws the SDK's error */
@@ -48,10 +49,6 @@ export class StackHistories {
       )
     )
   }
-}
-
-function ignoreDenial(error: unknown): void {
-  if (!isDenied(error)) throw error
 }
 
 /** A rule's ID begins with its bus as the template gave it, which can be an ARN. */

@@ -3,6 +3,7 @@
 // The search lists resources, so it takes no longer in a stack with many deployments.
 
 import { systemClock } from '../../../../lib/util/clock.js'
+import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
@@ -85,7 +86,7 @@ class StackSearch {
   async add(name: string, relation: StackRelation): Promise<void> {
     if (this.#isListed(name) || this.unsearched.some(({ stack }) => stack === name)) return
     try {
-      const root = await this.#deployment.stack(name)
+      const root = await ignoreDenials(() => this.#deployment.stack(name), relation !== 'named')
       const nested = (await root.nested()).stacks.filter((stack) => !this.#isListed(stack.name))
       this.stacks.push({ name, relation, contents: [root, ...nested] })
     } catch (error) {
@@ -109,19 +110,18 @@ class StackSearch {
   async addIfDeployed(name: string): Promise<void> {
     const { stack, history } = this.#deployment
     try {
-      await stack(name).catch(async (error: unknown) => {
-        if (!isDenied(error)) throw error
+      if ((await readIfAllowed(() => stack(name))) === undefined)
         await history(name, { now: systemClock.now(), pageLimit: 'glance' })
-      })
     } catch (error) {
       if (isNoStack(error)) return
     }
     await this.add(name, 'named')
   }
 
+  /** The bus and the outbox's variables lead to the app's own consumers, so this looks only for other apps' stacks. */
   async followAlarms(connectedQueues: readonly string[], outboxStacks: readonly string[]): Promise<void> {
     const { alarms: readAlarms, outbox } = this.#deployment
-    const alarms = await readAlarms().catch((error: unknown) =>
+    const alarms = await ignoreDenials(readAlarms).catch((error: unknown) =>
       this.#report('named', { place: "other apps' stacks", error }),
     )
     if (alarms === undefined) return
@@ -133,9 +133,9 @@ class StackSearch {
 
   /** Adds the stack that has this resource, and returns that stack's ID. */
   async #addOwner(physicalId: string, relation: StackRelation): Promise<string | undefined> {
-    const stackId = await this.#deployment
-      .owningStack(physicalId)
-      .catch((error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }))
+    const stackId = await ignoreDenials(() => this.#deployment.owningStack(physicalId)).catch(
+      (error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }),
+    )
     if (stackId !== undefined) await this.add(parseStackName(stackId), relation)
     return stackId
   }

@@ -5,6 +5,7 @@
 
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { parseJson } from '../../../../lib/util/json.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import { busName, outboxBuses } from '../aws/outbox-buses.js'
@@ -81,7 +82,15 @@ export interface FoundSubscriptions {
  * @throws CliError when the outbox's stack or the named one cannot be read, or `consumer` does not name exactly one
  * @throws the SDK's error
  */
-export async function readSubscriptions(
+export function readSubscriptions(
+  deployment: Deployment,
+  search: SubscriptionSearch,
+): Promise<FoundSubscriptions> {
+  // The search for one consumer passes the others, which the role need not read. That one is found, or is in `unread`.
+  return ignoreDenials(() => findSubscriptions(deployment, search), search.consumer !== undefined)
+}
+
+async function findSubscriptions(
   deployment: Deployment,
   search: SubscriptionSearch,
 ): Promise<FoundSubscriptions> {
@@ -130,7 +139,7 @@ export async function readSubscriptions(
   return {
     subscriptions,
     unread: consumer === undefined ? [...unread, ...unreported] : unread,
-    findUnreadInApp: () => findUnreadInApp(deployment, stacks, [...unreadConsumers, ...unreadStacks]),
+    findUnreadInApp: () => findUnreadInApp(deployment, [...unreadConsumers, ...unreadStacks]),
     ...compareWithLive(timeline, subscriptions, routes),
     stacks: stacks.histories.map(({ name }) => name),
     unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
@@ -171,7 +180,10 @@ async function readConsumerStacks(
   for (const { id, name, queueArns } of routes) {
     const fillsChosen = live.routes.some((one) => isChosen(one) && queueArns.includes(one.queueArn))
     if (fillsChosen || (name !== undefined && isChosen({ name })))
-      await stacks.readOwningStack(id).catch((error: unknown) => errors.set(name, error))
+      // No grant covers a stack that has only a plain rule. Its live pattern then counts.
+      await ignoreDenials(() => stacks.readOwningStack(id), name === undefined).catch((error: unknown) =>
+        errors.set(name, error),
+      )
   }
   // A rule that was created again by hand is in no stack, but its consumer's function is.
   for (const route of live.routes.filter(isChosen)) {
@@ -194,7 +206,7 @@ async function readSearchedStacks(
 ): Promise<UnreadPart[]> {
   const errors = new Map<string, Omit<UnreadPart, 'name'>>()
   for (const { name, relation } of stacks)
-    await histories.read(name).catch((error: unknown) => {
+    await ignoreDenials(() => histories.read(name), relation !== 'named').catch((error: unknown) => {
       if (isWorthReporting(relation, error)) errors.set(`stack ${name}`, { stack: name, cause: error })
     })
   // A stack's whole history can show a consumer that the search could not identify.

@@ -13,7 +13,6 @@ import { parseJson } from '../../../../lib/util/json.js'
 import { ArchiveSource } from '../../../replay/archive-source.js'
 import { matchesFilters } from '../../../replay/filters.js'
 import type { AggregateName } from '../../arguments.js'
-import { noteDenial } from '../../denied-reads.js'
 import { errorLine } from '../../errors.js'
 import type { OperateOptions } from '../../options.js'
 import { inlineCommand } from '../../printed-command.js'
@@ -200,7 +199,6 @@ export async function eventsInArchive(
           events.push(eventOfLine(item.event))
       }
   } catch (error) {
-    noteDenial(error)
     gaps.add(`Cannot read the archive: ${errorLine(explainArchiveError(error, place.bucket), options)}.`)
   } finally {
     client.destroy()

@@ -3,9 +3,9 @@
 // retained resource that is in use again is not a leftover. `contents.ts` counts what each leftover holds.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { CliError } from '../../errors.js'
 import { findOwningStack, isNoStack } from '../aws/stack-contents.js'
-import { noteStackDenials } from '../deployment/app-denials.js'
 import type { Consumer } from '../deployment/consumer.js'
 import { queueName } from '../deployment/consumer-queue.js'
 import type { Deployment } from '../deployment/deployment.js'
@@ -113,11 +113,14 @@ async function readHistories(
   const read = async (stack: string | undefined, isNested?: true): Promise<void> => {
     if (stack === undefined || tried.has(parseStackName(stack))) return
     tried.add(parseStackName(stack))
-    const history = await deployment.history(stack, search).catch((error: unknown) => {
-      // CloudFormation forgets a stack 90 days after its deletion.
-      if (!isNested || !isNoStack(error))
-        unread.push({ place: `stack ${parseStackName(stack)}`, stack, error, isNested })
-    })
+    // No grant covers a nested stack without a consumer.
+    const history = await ignoreDenials(() => deployment.history(stack, search), isNested === true).catch(
+      (error: unknown) => {
+        // CloudFormation forgets a stack 90 days after its deletion.
+        if (!isNested || !isNoStack(error))
+          unread.push({ place: `stack ${parseStackName(stack)}`, stack, error, isNested })
+      },
+    )
     if (history === undefined) return
     histories.push(history)
     for (const { type, physicalId } of [...history.resources, ...history.changes])
@@ -136,9 +139,5 @@ async function readHistories(
       unread.push({ place: `the stack of ${name}`, error })
     }
   }
-  await noteStackDenials(
-    deployment,
-    unread.filter(({ isNested }) => !isNested),
-  )
   return { histories, unread }
 }

@@ -1,4 +1,3 @@
-import { noteDenial } from '../../denied-reads.js'
 import { inlineCommand } from '../../printed-command.js'
 import { plural } from '../../text.js'
 import type { Deployment } from '../deployment/deployment.js'
@@ -16,7 +15,7 @@ export async function leftBehindText(deployment: Deployment, now: number): Promi
   const { leftovers = [] } = (await findLeftovers(search).catch(() => undefined)) ?? {}
   const counts: number[] = []
   for (const leftover of leftovers.filter((one) => isRecoverable(one) && one.kind !== 'source')) {
-    const contents = await inspect(clients, outbox, leftover, now).catch(noteDenial)
+    const contents = await inspect(clients, outbox, leftover, now).catch(() => undefined)
     if (typeof contents === 'object' && contents.count) counts.push(contents.count)
   }
   if (counts.length === 0) return undefined

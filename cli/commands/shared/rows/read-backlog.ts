@@ -7,7 +7,7 @@ import {
 } from '../../../../lib/store/backlog.js'
 import { OWNERS, type Owner, ownerOf } from '../../../../lib/store/layout.js'
 import type { OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { isDenied } from '../../errors.js'
+import { readIfAllowed } from '../../denied-reads.js'
 
 /**
  * Counts the backlog with one Scan if the index is small, and otherwise with a Query for each of up to 192 partitions.
@@ -21,11 +21,7 @@ export async function readBacklog(
   region: string,
   owners: readonly Owner[] = OWNERS,
 ): Promise<Omit<Backlog, 'empty'>> {
-  const entries = await index
-    .all(MAX_SCANNED, () => false)
-    .catch((error: unknown): undefined => {
-      if (!isDenied(error)) throw error
-    })
+  const entries = await readIfAllowed(() => index.all(MAX_SCANNED, () => false))
   const { empty: _, ...backlog } =
     entries === undefined || findStrays(entries, region).length > 0
       ? await countBacklog(index, region, { owners })

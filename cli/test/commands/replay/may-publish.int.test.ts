@@ -55,6 +55,41 @@ describe('a consumer that can publish', () => {
     expect(await replay('--aggregate Order/c --may-publish')).toMatchObject({ code: 0 })
     expect(await effects('Cache', 'c')).toEqual([1, 1])
   })
+
+  it('gets nothing from a role that may not read it, unless that role passes the flag', async () => {
+    const asStranger = async (...flags: string[]) => {
+      const words = ['replay', '--aggregate', 'Order/d', '--yes', ...flags]
+      const result = await cli(words, { role: 'Shop/Stranger' })
+      await cloud.clock.advance('20s')
+      return result
+    }
+    await publish(order('Seen', 'd', 1))
+    expect(await asStranger()).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/cannot tell whether a receiver can publish.*sqs:.*Nothing was sent/s),
+    })
+    expect(await effects('Cache', 'd')).toEqual([1])
+
+    // The search for old tries has missed that consumer too.
+    expect(await asStranger('--may-publish')).toMatchObject({
+      code: 1,
+      error: expect.stringContaining('Not everything in this app was checked'),
+    })
+    expect(await effects('Cache', 'd')).toEqual([1, 1])
+  })
+
+  it.each(['ListRules', 'ListTargetsByRule'])('gets nothing from a role that is denied %s', async (denied) => {
+    await publish(order('Seen', denied, 1))
+    const allow = cloud.intercept((call, next) => {
+      if (call.operation !== denied) return next()
+      throw new AwsError('AccessDeniedException', `User: you is not authorized to perform: events:${denied}`)
+    })
+    expect(await replay(`--aggregate Order/${denied}`).finally(allow)).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(RegExp(`events:${denied}.*Nothing was sent`, 's')),
+    })
+    expect(await effects('Cache', denied)).toEqual([1])
+  })
 })
 
 describe('after a deployment that renames the view, and adds two consumers', () => {
