@@ -13,7 +13,6 @@ import { paginate } from '../../../lib/aws/paginate.js'
 import { parseSources } from '../../../lib/environment.js'
 import { archivePrefix } from '../../../lib/store/layout.js'
 import type { AggregateName } from '../arguments.js'
-import { ignoreDenials } from '../denied-reads.js'
 import { isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import { archiveBucket, archiveClient } from '../shared/aws/archive.js'
@@ -56,7 +55,7 @@ export async function searchOtherFolders(
   for (const folder of folders.filter((one) => one !== archivePrefix(outbox.name))) {
     const place = `archive folder ${folder}`
     try {
-      if (!(await ignoreDenials(() => isArchive(client, bucket, folder)))) continue
+      if (!(await isArchive(client, bucket, folder))) continue
       copies.push({ place, holds: 'events', expires: 'when you or a lifecycle rule delete them' })
       const eraser = new ArchiveEraser({
         client,
@@ -65,15 +64,13 @@ export async function searchOtherFolders(
         aggregates,
         since: options.archiveSince,
       })
-      const pass = await ignoreDenials(() =>
-        eraser.search({
-          onObject: (key) => progress(() => `Reading ${key}`),
-          onEvent: (line) => {
-            if (isOfSource(line)) similar.note(line)
-          },
-          isLeft: (line) => !isOfSource(line),
-        }),
-      )
+      const pass = await eraser.search({
+        onObject: (key) => progress(() => `Reading ${key}`),
+        onEvent: (line) => {
+          if (isOfSource(line)) similar.note(line)
+        },
+        isLeft: (line) => !isOfSource(line),
+      })
       for (const { aggregate, gaps } of findings) gaps.push(...judgeFolder(context, aggregate, folder, pass))
     } catch (error) {
       const gap = isDenied(error) ? notChecked(place, FOLDER_DENIED) : notReached(whyFailed(error, context))

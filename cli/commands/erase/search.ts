@@ -2,6 +2,7 @@
 // the consumers. The archive and each dead-letter queue are read once for all aggregates.
 
 import type { AggregateName } from '../arguments.js'
+import { ignoreDenials } from '../denied-reads.js'
 import type { Feedback } from '../operation.js'
 import { createDeployment, type Deployment, onceEach } from '../shared/deployment/deployment.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
@@ -63,7 +64,9 @@ export async function search(
     aggregates,
     table,
     archive: (await stores.archive?.search(feedback)) ?? [],
-    folders: stores.archive ? await searchOtherFolders(context, aggregates, feedback) : [],
+    folders: stores.archive
+      ? await ignoreDenials(() => searchOtherFolders(context, aggregates, feedback))
+      : [],
     notices: await searchNotices(context, aggregates),
     readDeployed: onceEach(
       (sources) => readDeployed(context, deployment, sources),

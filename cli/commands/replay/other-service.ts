@@ -13,10 +13,7 @@ interface Receiver {
   readonly queueUrl: string
 }
 
-/**
- * Returns a warning if the consumer is not one of this outbox's. It never throws, and gives no warning in doubt, because
- * a role that may replay need not be able to read the bus.
- */
+/** A warning if the consumer is surely not one of this outbox's. @throws CliError, the SDK's error */
 export async function checkPublisher(
   deployment: Deployment,
   { name, stack, queueUrl }: Receiver,
@@ -24,13 +21,9 @@ export async function checkPublisher(
 ): Promise<string | undefined> {
   const mayInclude = ({ routes, unread }: FoundConsumers): boolean =>
     unread.length > 0 || routes.some(({ queueArn }) => isSameQueue(queueArn, queueUrl))
-  try {
-    // The bus shows most consumers, which saves the search of their stacks.
-    if (stack === '' || mayInclude(await findSubscribedRoutes(deployment))) return undefined
-    const search = await findConsumers(deployment, { consumerStack: stack }, { stateAt: now })
-    if (mayInclude(search) || search.unsearched.some((place) => place.stack === stack)) return undefined
-  } catch {
-    return undefined
-  }
+  // The bus shows most consumers, which saves the search of their stacks.
+  if (stack === '' || mayInclude(await findSubscribedRoutes(deployment))) return undefined
+  const search = await findConsumers(deployment, { consumerStack: stack }, { stateAt: now })
+  if (mayInclude(search) || search.unsearched.some((place) => place.stack === stack)) return undefined
   return `${name} has no rule or subscriber for this outbox's sources on this outbox's bus`
 }

@@ -86,6 +86,13 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
     completed: false,
     unchecked: ['Mail', 'Shipping'],
   })
+  cloud.faults.clear()
+  // The check goes on without the dead letters, so the lost event only looks unknown.
+  cloud.faults.inject({ service: 's3', caller, kind: 'error', code: 'AccessDenied' })
+  expect(await runVerifier(cloud)).toMatchObject({
+    completed: false,
+    unchecked: [expect.stringContaining('you lack permission')],
+  })
   cloud.faults.inject({ service: 'dynamodb', caller, kind: 'error', code: 'AccessDenied' })
   expect(await runVerifier(cloud)).toMatchObject({ kind: 'function-error' })
   cloud.faults.clear()

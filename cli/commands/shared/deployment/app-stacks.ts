@@ -89,13 +89,21 @@ async function listAppStacks(scope: AppScope): Promise<AppStacks> {
 
 async function findOuterStacks({ outbox, owningStack }: AppScope): Promise<Set<string>> {
   if (outbox?.stack === undefined) return new Set()
-  const findOwner = (id: string): Promise<string | undefined> => readHint(() => owningStack(id))
-  const parents: string[] = []
+  const parents = await findParentStacks(outbox, (id) => readHint(() => owningStack(id)))
+  return new Set([parseStackName(outbox.stack), ...parents, ...parseNamedStacks(outbox).names])
+}
+
+/** The names of the stacks that the outbox is in, innermost first. */
+export async function findParentStacks(
+  outbox: OutboxResources,
+  findOwner: Account['owningStack'],
+): Promise<string[]> {
+  const names: string[] = []
   let child = outbox.sweeperFunctionName
   while (child !== undefined) {
     child = await findOwner(child)
-    if (child === undefined || parents.includes(parseStackName(child))) break
-    parents.push(parseStackName(child))
+    if (child === undefined || names.includes(parseStackName(child))) break
+    names.push(parseStackName(child))
   }
-  return new Set([parseStackName(outbox.stack), ...parents, ...parseNamedStacks(outbox).names])
+  return names
 }

@@ -7,6 +7,7 @@ import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
+import { findParentStacks } from './app-stacks.js'
 import type { Deployment } from './deployment.js'
 import { parseNamedStacks } from './named-stacks.js'
 import { parseStackName } from './stack-history.js'
@@ -63,7 +64,7 @@ export async function findStacksToSearch(
   for (const name of [outbox.stack, options.stack, options.consumerStack])
     if (name !== undefined) await search.add(name, 'named')
   if (outbox.stack !== undefined) {
-    const parents = await search.addParents()
+    const parents = await findParentStacks(outbox, (id) => search.addOwner(id, 'parent'))
     for (const name of parseNamedStacks(outbox).names) await search.addIfDeployed(name)
     await search.followAlarms(
       connectedQueues,
@@ -94,18 +95,6 @@ class StackSearch {
     }
   }
 
-  /** @returns the names of the stacks that the outbox is in, innermost first */
-  async addParents(): Promise<string[]> {
-    const names: string[] = []
-    let child = this.#deployment.outbox.sweeperFunctionName
-    while (child !== undefined) {
-      child = await this.#addOwner(child, 'parent')
-      if (child === undefined || names.includes(parseStackName(child))) break
-      names.push(parseStackName(child))
-    }
-    return names
-  }
-
   /** The right to list a stack comes with its deployment. Until then, `grantOnCall` can only ask for its events. */
   async addIfDeployed(name: string): Promise<void> {
     const { stack, history } = this.#deployment
@@ -128,11 +117,11 @@ class StackSearch {
     const anonymous = alarms.ofOtherQueues(connectedQueues, [])
     for (const alarm of alarms.ofOtherQueues(connectedQueues, outboxStacks, outbox.name))
       if (!this.#listed().some((stack) => stack.physicalIds('AWS::CloudWatch::Alarm').includes(alarm)))
-        await this.#addOwner(alarm, anonymous.includes(alarm) ? 'possible' : 'named')
+        await this.addOwner(alarm, anonymous.includes(alarm) ? 'possible' : 'named')
   }
 
   /** Adds the stack that has this resource, and returns that stack's ID. */
-  async #addOwner(physicalId: string, relation: StackRelation): Promise<string | undefined> {
+  async addOwner(physicalId: string, relation: StackRelation): Promise<string | undefined> {
     const stackId = await ignoreDenials(() => this.#deployment.owningStack(physicalId)).catch(
       (error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }),
     )
