@@ -3,9 +3,11 @@
 // The search lists resources, so it takes no longer in a stack with many deployments.
 
 import { systemClock } from '../../../../lib/util/clock.js'
+import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
+import { findParentStacks } from './app-stacks.js'
 import type { Deployment } from './deployment.js'
 import { parseNamedStacks } from './named-stacks.js'
 import { parseStackName } from './stack-history.js'
@@ -62,7 +64,7 @@ export async function findStacksToSearch(
   for (const name of [outbox.stack, options.stack, options.consumerStack])
     if (name !== undefined) await search.add(name, 'named')
   if (outbox.stack !== undefined) {
-    const parents = await search.addParents()
+    const parents = await findParentStacks(outbox, (id) => search.addOwner(id, 'parent'))
     for (const name of parseNamedStacks(outbox).names) await search.addIfDeployed(name)
     await search.followAlarms(
       connectedQueues,
@@ -85,7 +87,7 @@ class StackSearch {
   async add(name: string, relation: StackRelation): Promise<void> {
     if (this.#isListed(name) || this.unsearched.some(({ stack }) => stack === name)) return
     try {
-      const root = await this.#deployment.stack(name)
+      const root = await ignoreDenials(() => this.#deployment.stack(name), relation !== 'named')
       const nested = (await root.nested()).stacks.filter((stack) => !this.#isListed(stack.name))
       this.stacks.push({ name, relation, contents: [root, ...nested] })
     } catch (error) {
@@ -93,49 +95,36 @@ class StackSearch {
     }
   }
 
-  /** @returns the names of the stacks that the outbox is in, innermost first */
-  async addParents(): Promise<string[]> {
-    const names: string[] = []
-    let child = this.#deployment.outbox.sweeperFunctionName
-    while (child !== undefined) {
-      child = await this.#addOwner(child, 'parent')
-      if (child === undefined || names.includes(parseStackName(child))) break
-      names.push(parseStackName(child))
-    }
-    return names
-  }
-
   /** The right to list a stack comes with its deployment. Until then, `grantOnCall` can only ask for its events. */
   async addIfDeployed(name: string): Promise<void> {
     const { stack, history } = this.#deployment
     try {
-      await stack(name).catch(async (error: unknown) => {
-        if (!isDenied(error)) throw error
+      if ((await readIfAllowed(() => stack(name))) === undefined)
         await history(name, { now: systemClock.now(), pageLimit: 'glance' })
-      })
     } catch (error) {
       if (isNoStack(error)) return
     }
     await this.add(name, 'named')
   }
 
+  /** The bus and the outbox's variables lead to the app's own consumers, so this looks only for other apps' stacks. */
   async followAlarms(connectedQueues: readonly string[], outboxStacks: readonly string[]): Promise<void> {
     const { alarms: readAlarms, outbox } = this.#deployment
-    const alarms = await readAlarms().catch((error: unknown) =>
+    const alarms = await ignoreDenials(readAlarms).catch((error: unknown) =>
       this.#report('named', { place: "other apps' stacks", error }),
     )
     if (alarms === undefined) return
     const anonymous = alarms.ofOtherQueues(connectedQueues, [])
     for (const alarm of alarms.ofOtherQueues(connectedQueues, outboxStacks, outbox.name))
       if (!this.#listed().some((stack) => stack.physicalIds('AWS::CloudWatch::Alarm').includes(alarm)))
-        await this.#addOwner(alarm, anonymous.includes(alarm) ? 'possible' : 'named')
+        await this.addOwner(alarm, anonymous.includes(alarm) ? 'possible' : 'named')
   }
 
   /** Adds the stack that has this resource, and returns that stack's ID. */
-  async #addOwner(physicalId: string, relation: StackRelation): Promise<string | undefined> {
-    const stackId = await this.#deployment
-      .owningStack(physicalId)
-      .catch((error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }))
+  async addOwner(physicalId: string, relation: StackRelation): Promise<string | undefined> {
+    const stackId = await ignoreDenials(() => this.#deployment.owningStack(physicalId)).catch(
+      (error: unknown) => this.#report(relation, { place: `the stack of ${physicalId}`, error }),
+    )
     if (stackId !== undefined) await this.add(parseStackName(stackId), relation)
     return stackId
   }
