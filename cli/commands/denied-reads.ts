@@ -48,7 +48,7 @@ export function trackDenials<Result>(read: () => Promise<Result>, part?: AppPart
 /** Starts a read for a cache. Its denials count for each caller, because the first one may have wanted only a hint. */
 export function shareDenials<Result>(read: () => Promise<Result>, part?: AppPart): () => Promise<Result> {
   const denials: Notes['denials'] = new Set()
-  const answer = notes.run({ denials, part }, read)
+  const answer = notes.run({ denials, part }, async () => read())
   return () =>
     answer.finally(() => {
       for (const denial of denials) notes.getStore()?.denials.add(denial)
@@ -62,12 +62,12 @@ export function ignoreDenials<Result>(read: () => Result, isIgnored: boolean = t
 
 /** Undefined after a denial, which does not count. @throws any other error */
 export function readIfAllowed<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(read).catch(goOnIfDenied)
+  return ignoreDenials(async () => read()).catch(goOnIfDenied)
 }
 
 /** Undefined after any error. A denial does not count. */
 export function readHint<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(read).catch(() => undefined)
+  return ignoreDenials(async () => read()).catch(() => undefined)
 }
 
 /** The denial still counts. @throws any other error */
