@@ -87,8 +87,8 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
     unchecked: ['Mail', 'Shipping'],
   })
   cloud.faults.clear()
-  // The check goes on without the dead letters, so the lost event only looks unknown.
-  cloud.faults.inject({ service: 's3', caller, kind: 'error', code: 'AccessDenied' })
+  // The check goes on without the queues' metrics.
+  cloud.faults.inject({ service: 'cloudwatch', caller, kind: 'error', code: 'AccessDenied' })
   expect(await runVerifier(cloud)).toMatchObject({
     completed: false,
     unchecked: [expect.stringContaining('you lack permission')],

@@ -25,9 +25,14 @@ export interface StackRoute extends ConsumerRoute {
 }
 
 /** A stack and its nested stacks. @throws the SDK's error */
-export async function listStackTree(account: Account, name: string): Promise<StackContents[]> {
+async function listStackTree(account: Account, name: string): Promise<StackContents[]> {
   const root = await account.stack(name)
   return [root, ...(await root.nested()).stacks]
+}
+
+/** They let a role read a consumer without listing mappings. @throws the SDK's error */
+export async function listMappingIds(account: Account, stack: string): Promise<string[]> {
+  return (await listStackTree(account, stack)).flatMap((one) => one.physicalIds(MAPPING))
 }
 
 /** Every consumer in a stack and its nested stacks. @throws the SDK's error when the stack cannot be listed */

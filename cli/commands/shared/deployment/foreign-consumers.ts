@@ -9,13 +9,13 @@ import { isSameQueue } from './consumer-queue.js'
 import {
   describeRoutes,
   findConsumersInStack,
-  listStackTree,
+  listMappingIds,
   readDeployedRoute,
   type StackRoute,
 } from './consumers-in-stack.js'
 import type { Account, Deployment, Scope } from './deployment.js'
 import { type ConsumerSearch, findConsumers, NoSuchConsumer, namedConsumer } from './find-consumers.js'
-import { findQueueInStack, MAPPING } from './queue-readers.js'
+import { findQueueInStack } from './queue-readers.js'
 import type { FoundConsumers } from './routes.js'
 import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
 import type { PageLimit } from './stack-history.js'
@@ -82,7 +82,7 @@ async function findInStack(
   { toQueue }: ConsumerOptions,
 ): Promise<Consumer> {
   const queueArn = await findQueueInStack(scope, stack, name, toQueue)
-  const mappingIds = (await listStackTree(scope, stack)).flatMap((one) => one.physicalIds(MAPPING))
+  const mappingIds = await listMappingIds(scope, stack)
   return { ...(await scope.consumer({ name, queueArn, mappingIds })), foreignStack: stack }
 }
 
