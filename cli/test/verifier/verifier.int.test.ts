@@ -86,13 +86,6 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
     completed: false,
     unchecked: ['Mail', 'Shipping'],
   })
-  cloud.faults.clear()
-  // The check goes on without the queues' metrics.
-  cloud.faults.inject({ service: 'cloudwatch', caller, kind: 'error', code: 'AccessDenied' })
-  expect(await runVerifier(cloud)).toMatchObject({
-    completed: false,
-    unchecked: [expect.stringContaining('you lack permission')],
-  })
   cloud.faults.inject({ service: 'dynamodb', caller, kind: 'error', code: 'AccessDenied' })
   expect(await runVerifier(cloud)).toMatchObject({ kind: 'function-error' })
   cloud.faults.clear()

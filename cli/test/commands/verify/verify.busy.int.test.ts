@@ -2,9 +2,14 @@
 
 import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
 import { Duration } from 'aws-cdk-lib'
-import { jsonResponse } from 'serverless-outbox/local'
+import { AwsError, jsonResponse } from 'serverless-outbox/local'
 import { expect, it, onTestFinished } from 'vitest'
+import { REPLAY_PREFIX } from '../../../../lib/store/layout.js'
+import { UNATTENDED } from '../../../commands/operation.js'
+import { awsClients } from '../../../commands/shared/aws/clients.js'
+import { findOutbox } from '../../../commands/shared/aws/find-outbox.js'
 import { MAX_TRANSIT_MS } from '../../../commands/shared/consumers/queue-backlog.js'
+import { verify as createQuery } from '../../../commands/verify/verify.js'
 import { countsIn, type Deployed, missingIn, order, setUp } from './set-up.js'
 
 const SHIPPING: Deployed = { name: 'Shipping', types: ['Placed', 'Refunded'] }
@@ -107,6 +112,26 @@ it('drops a missing event with the printed command, and only once', async () => 
   })
   expect(JSON.parse((await cli(['drop', '--history', '--json'])).out).drops).toMatchObject([record])
   expect(await verify(['--resend', '--yes'])).toMatchObject({ code: 0, missing: 0, resent: [] })
+})
+
+it('tells the scheduled check of a denied read that it could go on from', async () => {
+  const since = new Date(cloud.clock.now()).toISOString()
+  await lose(order('Placed', 'unsure', 1))
+  await cloud.clock.advance('50m')
+  const [, until] = await keepBusy()
+  const clients = awsClients({ ...cloud.clientConfig, endpointUrl: cloud.endpoint })
+  const allow = cloud.intercept(({ operation, input }, next) => {
+    if (operation !== 'Query' || !JSON.stringify(input).includes(REPLAY_PREFIX)) return next()
+    throw new AwsError('AccessDeniedException', 'User: it is not authorized to perform: dynamodb:Query')
+  })
+  onTestFinished(allow)
+  onTestFinished(clients.close)
+  const options = { stack: 'Shop', since, until }
+  const clock = { now: () => cloud.clock.now(), sleep: (ms: number) => cloud.clock.advance(ms) }
+  const context = { clients, outbox: await findOutbox(clients, options), options, clock }
+  const { uncheckedInApp } = await createQuery(context).select(UNATTENDED)
+  await cloud.clock.advance('5m')
+  expect(uncheckedInApp).toEqual([expect.stringContaining('you lack permission for dynamodb:Query')])
 })
 
 it('reports a drop whose record cannot be written as failed', async () => {
