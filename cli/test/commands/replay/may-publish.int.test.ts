@@ -78,18 +78,24 @@ describe('a consumer that can publish', () => {
     expect(await effects('Cache', 'd')).toEqual([1, 1])
   })
 
-  it.each(['ListRules', 'ListTargetsByRule'])('gets nothing from a role that is denied %s', async (denied) => {
-    await publish(order('Seen', denied, 1))
-    const allow = cloud.intercept((call, next) => {
-      if (call.operation !== denied) return next()
-      throw new AwsError('AccessDeniedException', `User: you is not authorized to perform: events:${denied}`)
-    })
-    expect(await replay(`--aggregate Order/${denied}`).finally(allow)).toMatchObject({
-      code: 1,
-      error: expect.stringMatching(RegExp(`events:${denied}.*Nothing was sent`, 's')),
-    })
-    expect(await effects('Cache', denied)).toEqual([1])
-  })
+  it.each(['ListRules', 'ListTargetsByRule'])(
+    'gets nothing from a role that is denied %s',
+    async (denied) => {
+      await publish(order('Seen', denied, 1))
+      const allow = cloud.intercept((call, next) => {
+        if (call.operation !== denied) return next()
+        throw new AwsError(
+          'AccessDeniedException',
+          `User: you is not authorized to perform: events:${denied}`,
+        )
+      })
+      expect(await replay(`--aggregate Order/${denied}`).finally(allow)).toMatchObject({
+        code: 1,
+        error: expect.stringMatching(RegExp(`events:${denied}.*Nothing was sent`, 's')),
+      })
+      expect(await effects('Cache', denied)).toEqual([1])
+    },
+  )
 })
 
 describe('after a deployment that renames the view, and adds two consumers', () => {

@@ -117,7 +117,9 @@ it('drops a missing event with the printed command, and only once', async () => 
 it('tells the scheduled check of a denied read that it could go on from', async () => {
   const since = new Date(cloud.clock.now()).toISOString()
   await lose(order('Placed', 'unsure', 1))
-  await cloud.clock.advance('50m')
+  await cloud.clock.advance('10m')
+  await publish(failing('waiting', 41))
+  await cloud.clock.advance('40m')
   const [, until] = await keepBusy()
   const clients = awsClients({ ...cloud.clientConfig, endpointUrl: cloud.endpoint })
   const allow = cloud.intercept(({ operation, input }, next) => {
@@ -127,10 +129,12 @@ it('tells the scheduled check of a denied read that it could go on from', async 
   onTestFinished(allow)
   onTestFinished(clients.close)
   const options = { stack: 'Shop', since, until }
-  const clock = { now: () => cloud.clock.now(), sleep: (ms: number) => cloud.clock.advance(ms) }
+  // The queue stays busy, because the cloud's time stands still while the check waits.
+  let now = cloud.clock.now()
+  const clock = { now: () => now, sleep: async (ms: number) => { now += ms } }
   const context = { clients, outbox: await findOutbox(clients, options), options, clock }
   const { uncheckedInApp } = await createQuery(context).select(UNATTENDED)
-  await cloud.clock.advance('5m')
+  await cloud.clock.advance('17m')
   expect(uncheckedInApp).toEqual([expect.stringContaining('you lack permission for dynamodb:Query')])
 })
 
