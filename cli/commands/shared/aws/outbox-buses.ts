@@ -25,3 +25,8 @@ export function outboxBuses(outbox: {
 export function busName(nameOrArn: string): string {
   return nameOrArn.replace(/^arn:.*?:event-bus\//, '')
 }
+
+/** A rule's ID begins with its bus as the template gave it, which can be an ARN. */
+export function normalizePhysicalId(physicalId: string): string {
+  return busName(physicalId).replace(/^default\|/, '')
+}

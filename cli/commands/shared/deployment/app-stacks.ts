@@ -1,21 +1,28 @@
 // The stacks of the outbox's own app: the outbox's stack with its parents, the stacks that the outbox names, and all that
 // are nested in those. Without an outbox, a command sees only the stack that it was given, so everything is the app's.
 
+import type { Rule, Target } from '@aws-sdk/client-eventbridge'
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { type AppPart, readHint } from '../../denied-reads.js'
+import type { Subscriber } from '../aws/custom-bus.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
-import { outboxBuses } from '../aws/outbox-buses.js'
+import { normalizePhysicalId, outboxBuses } from '../aws/outbox-buses.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import type { ConsumerAddress } from './consumer.js'
 import { isSameQueue } from './consumer-queue.js'
 import { RULE } from './deployed-route.js'
-import type { Account } from './deployment.js'
 import { parseNamedStacks } from './named-stacks.js'
 import { listConsumerParts } from './stack-constructs.js'
-import { normalizePhysicalId } from './stack-histories.js'
 import { parseStackName } from './stack-history.js'
 
-type AppScope = Account & { readonly outbox?: OutboxResources }
+/** A part of `Deployment`, whose file imports this one. */
+interface AppScope {
+  readonly outbox?: OutboxResources
+  readonly stack: (name: string) => Promise<StackContents>
+  readonly owningStack: (physicalId: string) => Promise<string | undefined>
+  readonly accountSubscribers: () => Promise<readonly Subscriber[]>
+  readonly bus: (name: string | undefined) => { rules(): Promise<readonly Rule[]>; targets(rule: Rule): Promise<readonly Target[]> }
+}
 
 interface AppStacks {
   readonly listed: readonly StackContents[]
@@ -58,7 +65,7 @@ function hasPart(stack: StackContents, part: Exclude<AppPart, { stack: string }>
 
 /** The physical IDs of a consumer's rules and subscribers. @throws the SDK's error */
 async function findRouteIds(
-  account: Account,
+  account: AppScope,
   outbox: OutboxResources,
   { name, queueArn }: ConsumerAddress,
 ): Promise<string[]> {
@@ -96,7 +103,7 @@ async function findOuterStacks({ outbox, owningStack }: AppScope): Promise<Set<s
 /** The names of the stacks that the outbox is in, innermost first. */
 export async function findParentStacks(
   outbox: OutboxResources,
-  findOwner: Account['owningStack'],
+  findOwner: AppScope['owningStack'],
 ): Promise<string[]> {
   const names: string[] = []
   let child = outbox.sweeperFunctionName

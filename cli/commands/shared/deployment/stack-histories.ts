@@ -1,5 +1,5 @@
 import { readIfAllowed } from '../../denied-reads.js'
-import { busName } from '../aws/outbox-buses.js'
+import { normalizePhysicalId } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
 import { type HistoryOptions, NESTED_STACK, parseStackName, type StackHistory } from './stack-history.js'
 
@@ -49,9 +49,4 @@ export class StackHistories {
       )
     )
   }
-}
-
-/** A rule's ID begins with its bus as the template gave it, which can be an ARN. */
-export function normalizePhysicalId(physicalId: string): string {
-  return busName(physicalId).replace(/^default\|/, '')
 }
