@@ -5,6 +5,7 @@ import { type ChangeResult, OutboxStore, type RowChange } from '../../../lib/sto
 import { regionIn } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
 import { chunk } from '../../../lib/util/collections.js'
+import { readHint } from '../denied-reads.js'
 import { errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
 import type { Browsed } from '../shared/aws/browse-queue.js'
@@ -19,8 +20,8 @@ import type { RedriveOptions } from './options.js'
 
 export interface Redriven {
   readonly outcomes: readonly RedriveOutcome[]
-  /** The result of deleting the notices, or why that failed. Undefined if the dead-letter queue is unknown. */
-  readonly notices: Browsed | string | undefined
+  /** The result of deleting the notices, or why that failed. */
+  readonly notices: Browsed | string
   /** Whether a dead letter's row may have been deleted. */
   readonly mayHaveOrphans: boolean
 }
@@ -61,8 +62,8 @@ export function redrive(
 
 /** The result is only used for a hint, so a queue that cannot be read is not an error. */
 async function hasNotices(clients: AwsClients, { deadLetterQueueUrl }: OutboxResources): Promise<boolean> {
-  const depth = await queueDepth(clients, Promise.resolve(deadLetterQueueUrl)).catch(() => null)
-  return depth !== null && depth > 0
+  const depth = await readHint(() => queueDepth(clients, Promise.resolve(deadLetterQueueUrl)))
+  return Boolean(depth)
 }
 
 /** Deletes only the notices of redriven rows. Any other notice may be the last copy of its event. */
@@ -70,12 +71,10 @@ async function deleteRedrivenNotices(
   clients: AwsClients,
   outbox: OutboxResources,
   outcomes: readonly RedriveOutcome[],
-): Promise<Browsed | undefined> {
-  const { deadLetterQueueUrl } = outbox
-  if (deadLetterQueueUrl === undefined) return undefined
+): Promise<Browsed> {
   const redriven = outcomes.filter(({ outcome }) => outcome === 'redriven').map(({ row }) => row)
   if (redriven.length === 0) return { deleted: 0, isComplete: true, isCut: false }
-  return deleteNotices(clients, { ...outbox, deadLetterQueueUrl }, redriven, { clock: systemClock })
+  return deleteNotices(clients, outbox, redriven, { clock: systemClock })
 }
 
 /** The number of rows written between checks for an interruption. */

@@ -1,5 +1,4 @@
 import { earliestPublication, type ReplayFilters } from '../../replay/filters.js'
-import { noteDenial } from '../denied-reads.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { readOtherRegions, readRetentionPeriods } from '../shared/rows/published-rows.js'
 import { dueSpans, isAllIndexed, periodsIn } from '../shared/rows/retention-periods.js'
@@ -12,14 +11,14 @@ export interface IndexReach {
   readonly hasUnindexed?: boolean
 }
 
-/** It never throws, because a replay also works without a stack, and for a role that may not read its events. */
+/** It never throws, because a replay also works for a role that may not read its events. */
 export async function readIndexReach(
   deployment: Deployment,
   filters: ReplayFilters,
   now: number,
 ): Promise<IndexReach> {
   const read = await Promise.all([readRetentionPeriods(deployment, now), readOtherRegions(deployment)]).catch(
-    noteDenial,
+    () => undefined,
   )
   if (read === undefined) return {}
   const [periods, otherRegions] = read

@@ -5,7 +5,7 @@ import { OutboxStore } from '../../../lib/store/outbox-store.js'
 import { OwnerIndex } from '../../../lib/store/owner-index.js'
 import { rowKey } from '../../../lib/store/row.js'
 import type { AggregateName } from '../arguments.js'
-import { failAfterDenials } from '../denied-reads.js'
+import { failAfterDenials, ignoreDenials, trackDenials } from '../denied-reads.js'
 import { errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { withCommandTarget } from '../printed-command.js'
@@ -14,18 +14,18 @@ import { printable } from '../text.js'
 import { type AwsClients, awsClients, awsPlace } from './aws/clients.js'
 import { findOutbox, OnlyConsumers, type OutboxResources } from './aws/find-outbox.js'
 import { warnOfIgnoredVariables } from './aws/ignored-variables.js'
-import { assertTableKeys } from './aws/table-keys.js'
+import { readOutboxOfTable } from './aws/table-only.js'
+import { isInApp } from './deployment/app-stacks.js'
+import { createAccount } from './deployment/deployment.js'
 import { selectRows } from './rows/select-rows.js'
 
 interface Needs {
-  /** False if the work's result does not depend on the key names, or if the work checks them itself. @default true */
-  readonly usesKeys?: boolean
   /** Runs instead of the work if the stack has only consumers. @default - the command fails there */
   readonly withoutOutbox?: (clients: AwsClients, stack: string) => Promise<ExitCode>
 }
 
 /**
- * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1. So does a noted denial.
+ * Finds the outbox and runs `work` on it. Any error is printed as one line, and gives exit code 1. So does a denied read.
  *
  * @param work receives the options with `--aggregate` resolved
  */
@@ -33,7 +33,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   options: Options,
   terminal: Terminal,
   work: (clients: AwsClients, outbox: OutboxResources, resolved: Options) => Promise<ExitCode>,
-  { usesKeys = true, withoutOutbox }: Needs = {},
+  { withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
   const run = async (): Promise<ExitCode> => {
     let close: (() => void) | undefined
@@ -43,24 +43,26 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       close = clients.close
       // Checks the Region's spelling first, because CloudFormation would blame the credentials.
       if (options.stack !== undefined) await clients.region()
+      const account = createAccount(clients)
+      const finish = (code: ExitCode, outbox?: OutboxResources): Promise<ExitCode> =>
+        failAfterDenials(code, terminal, (part) => isInApp({ ...account, outbox }, part))
       let outbox: OutboxResources
       try {
-        outbox = await findOutbox(clients, options)
+        outbox = await readOutbox(clients, options)
       } catch (error) {
         const asksForOutbox = (options.outbox ?? options.table) !== undefined
         if (!(error instanceof OnlyConsumers) || withoutOutbox === undefined || asksForOutbox) throw error
         return await withConfirmationPlace(
           () => describePlace(clients, error.account),
           () => withoutOutbox(clients, error.stackName),
-        )
+        ).then(finish)
       }
-      if (usesKeys && !areKeysOfStack(outbox, options)) await assertTableKeys(clients, outbox)
       const aggregate =
         options.aggregate && (await resolveAggregate(clients, outbox, options.aggregate, terminal))
       return await withConfirmationPlace(
         () => describePlace(clients, outbox.account),
         () => work(clients, outbox, aggregate === undefined ? options : { ...options, aggregate }),
-      )
+      ).then((code) => finish(code, outbox))
     } catch (error) {
       terminal.error(printable(errorLine(error, options)))
       return EXIT_CODE.failed
@@ -68,21 +70,21 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
       close?.()
     }
   }
-  return withCommandTarget(options, () => failAfterDenials(terminal, run))
+  return withCommandTarget(options, () => trackDenials(run))
+}
+
+/** Only `doctor` can have both a stack and a table. It then checks that table against the stack's outbox. */
+async function readOutbox(clients: AwsClients, options: OperateOptions): Promise<OutboxResources> {
+  const { stack, table, outbox } = options
+  if (table === undefined) return findOutbox(clients, options)
+  if (stack === undefined) return readOutboxOfTable(clients, table, outbox)
+  return { ...(await findOutbox(clients, options)), tableName: table }
 }
 
 /** Leaves out the account if neither the stack nor the credentials name it, because STS may be out of reach. */
 async function describePlace({ dynamodb, region }: AwsClients, ofStack: string | undefined): Promise<string> {
   const account = ofStack ?? (await dynamodb.config.credentials()).accountId
   return account === undefined ? region() : `account ${account}, ${await region()}`
-}
-
-/** The outbox's own functions work with the stack's table and key names, so those need no check. */
-function areKeysOfStack(
-  { stack }: OutboxResources,
-  { table, partitionKey, sortKey }: OperateOptions,
-): boolean {
-  return stack !== undefined && (table ?? partitionKey ?? sortKey) === undefined
 }
 
 /** Index entries to read for each candidate, in a table without a sort key. */
@@ -105,7 +107,8 @@ export async function resolveAggregate(
   // If the type contains a slash, the user wrote it as %2F, so the split is not ambiguous.
   if (aggregateType.includes('/') || candidates.length < 2) return given
   try {
-    for (const candidate of candidates) if (await hasRows(clients, outbox, candidate)) return candidate
+    for (const candidate of candidates)
+      if (await ignoreDenials(() => hasRows(clients, outbox, candidate))) return candidate
   } catch (error) {
     // Ignore a missing table or a denial, because reading the archive works without the table.
     if (!isDenied(error) && !isNotFound(error)) throw error

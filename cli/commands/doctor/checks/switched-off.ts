@@ -4,9 +4,9 @@ import { isDeepStrictEqual } from 'node:util'
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { parseJson } from '../../../../lib/util/json.js'
+import { readHint } from '../../denied-reads.js'
 import { awsCommand } from '../../printed-command.js'
 import type { AwsClients } from '../../shared/aws/clients.js'
-import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
 import { type Answer, type Check, warning } from '../check.js'
 import type { ConsumerContext, DoctorContext } from '../context.js'
@@ -35,9 +35,9 @@ async function checkConcurrency(
 ): Promise<Answer[]> {
   if (!functionName) return []
   // `grantOperate` alone does not allow this call. Other checks still report what the blocked function leaves undone.
-  const limit = await lambda
-    .send(new GetFunctionConcurrencyCommand({ FunctionName: functionName }))
-    .catch(() => undefined)
+  const limit = await readHint(() =>
+    lambda.send(new GetFunctionConcurrencyCommand({ FunctionName: functionName })),
+  )
   if (limit?.ReservedConcurrentExecutions !== 0) return []
   return [
     warning(
@@ -56,7 +56,7 @@ export const heartbeatRule: Check = {
     const pattern = {
       source: [HEARTBEAT.source],
       'detail-type': [HEARTBEAT.detailType],
-      detail: { outbox: [monitoredName(outbox)] },
+      detail: { outbox: [outbox.name] },
     }
     // The check `consumers` says why they cannot be listed.
     return (await rules().catch(() => []))

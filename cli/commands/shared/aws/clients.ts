@@ -8,6 +8,7 @@ import { SQSClient } from '@aws-sdk/client-sqs'
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
 import { clientRegion, storeDocumentClient } from '../../../../lib/aws/clients.js'
+import { noteDenial } from '../../denied-reads.js'
 import { CliError, FAILED_CALLS } from '../../errors.js'
 import { isAwsRegion, isHttpUrl, tidy } from '../../input-text.js'
 import type { OperateOptions } from '../../options.js'
@@ -17,7 +18,6 @@ import { type ConnectionSettings, connectionSettings, type TimeLimits } from './
 import { type CredentialProvider, resolveCredentials } from './credentials.js'
 import type { CustomBusApi } from './custom-bus.js'
 import { withPatientReads } from './patient-reads.js'
-import { withQueueLookup } from './queue-lookup.js'
 
 /** The SDK makes three attempts. */
 const TIME_LIMITS: TimeLimits = { connectionTimeout: 5_000, requestTimeout: 10_000, socketTimeout: 10_000 }
@@ -81,7 +81,7 @@ export function awsClients(
   const lambda = withPatientReads(withCallNames(new LambdaClient(settings)))
   const scheduler = withPatientReads(withCallNames(new SchedulerClient(settings)))
   const usedRegion = async (): Promise<string> => checkedRegion(await clientRegion(dynamodb.config))
-  const sqs = withQueueLookup(withCallNames(new SQSClient(settings)), usedRegion)
+  const sqs = withCallNames(new SQSClient(settings))
   const sts = withCallNames(new STSClient(settings))
   const open: { destroy: () => void }[] = [
     cloudFormation,
@@ -134,7 +134,9 @@ export function assertEndpointVariable(): void {
     throw new CliError(`Expected AWS_ENDPOINT_URL to start with http:// or https://, got ${shellWord(url)}`)
 }
 
-/** Records in `FAILED_CALLS` which call each of the client's errors came from. */
+const READ = /^(BatchGet|Describe|Get|Head|List|Query|Receive|Scan|TransactGet)/
+
+/** Records in `FAILED_CALLS` which call each of the client's errors came from, and notes each denied read. */
 export function withCallNames<Client extends { readonly middlewareStack: object }>(client: Client): Client {
   // The clients' middleware stacks differ only in their input and output types, which do not matter here.
   const stack = client.middlewareStack as STSClient['middlewareStack']
@@ -143,11 +145,12 @@ export function withCallNames<Client extends { readonly middlewareStack: object 
       (args) =>
         next(args).catch((error: unknown) => {
           const { protocol, hostname, port } = args.request as Pick<URL, 'protocol' | 'hostname' | 'port'>
-          if (error instanceof Error)
-            FAILED_CALLS.set(error, {
-              name: `${clientName.replace(/Client$/, '')} ${commandName.replace(/Command$/, '')}`,
-              endpoint: `${protocol}//${hostname}${port ? `:${port}` : ''}`,
-            })
+          if (!(error instanceof Error)) throw error
+          if (READ.test(commandName)) noteDenial(error)
+          FAILED_CALLS.set(error, {
+            name: `${clientName.replace(/Client$/, '')} ${commandName.replace(/Command$/, '')}`,
+            endpoint: `${protocol}//${hostname}${port ? `:${port}` : ''}`,
+          })
           throw error
         }),
     { step: 'build' },

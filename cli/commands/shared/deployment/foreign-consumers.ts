@@ -2,19 +2,20 @@
 // service's events, so the command has no rows for it. In a stack without an outbox, every consumer is foreign.
 
 import { systemClock } from '../../../../lib/util/clock.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import type { ConsumerOptions } from '../../options.js'
 import type { Consumer } from './consumer.js'
 import { isSameQueue } from './consumer-queue.js'
 import {
   describeRoutes,
   findConsumersInStack,
-  listStackTree,
+  listMappingIds,
   readDeployedRoute,
   type StackRoute,
 } from './consumers-in-stack.js'
 import type { Account, Deployment, Scope } from './deployment.js'
 import { type ConsumerSearch, findConsumers, NoSuchConsumer, namedConsumer } from './find-consumers.js'
-import { findQueueInStack, MAPPING } from './queue-readers.js'
+import { findQueueInStack } from './queue-readers.js'
 import type { FoundConsumers } from './routes.js'
 import { type ConsumerConstruct, listConsumerConstructs } from './stack-constructs.js'
 import type { PageLimit } from './stack-history.js'
@@ -65,7 +66,9 @@ export async function findOwnOrForeign(
     return await namedConsumer(scope, name, options)
   } catch (error) {
     if (!(error instanceof NoSuchConsumer)) throw error
-    const { routes } = await findForeignConsumers(scope, await findConsumers(scope, options), options)
+    const { routes } = await ignoreDenials(async () =>
+      findForeignConsumers(scope, await findConsumers(scope, options), options),
+    )
     const [route, other] = routes.filter((one) => one.name === name)
     if (route === undefined || other !== undefined) throw error
     return { ...(await scope.consumer(route)), foreignStack: route.listed.stack.name }
@@ -79,7 +82,7 @@ async function findInStack(
   { toQueue }: ConsumerOptions,
 ): Promise<Consumer> {
   const queueArn = await findQueueInStack(scope, stack, name, toQueue)
-  const mappingIds = (await listStackTree(scope, stack)).flatMap((one) => one.physicalIds(MAPPING))
+  const mappingIds = await listMappingIds(scope, stack)
   return { ...(await scope.consumer({ name, queueArn, mappingIds })), foreignStack: stack }
 }
 
