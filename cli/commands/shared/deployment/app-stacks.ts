@@ -21,7 +21,10 @@ interface AppScope {
   readonly stack: (name: string) => Promise<StackContents>
   readonly owningStack: (physicalId: string) => Promise<string | undefined>
   readonly accountSubscribers: () => Promise<readonly Subscriber[]>
-  readonly bus: (name: string | undefined) => { rules(): Promise<readonly Rule[]>; targets(rule: Rule): Promise<readonly Target[]> }
+  readonly bus: (name: string | undefined) => {
+    rules(): Promise<readonly Rule[]>
+    targets(rule: Rule): Promise<readonly Target[]>
+  }
 }
 
 interface AppStacks {

@@ -131,7 +131,12 @@ it('tells the scheduled check of a denied read that it could go on from', async 
   const options = { stack: 'Shop', since, until }
   // The queue stays busy, because the cloud's time stands still while the check waits.
   let now = cloud.clock.now()
-  const clock = { now: () => now, sleep: async (ms: number) => { now += ms } }
+  const clock = {
+    now: () => now,
+    sleep: async (ms: number) => {
+      now += ms
+    },
+  }
   const context = { clients, outbox: await findOutbox(clients, options), options, clock }
   const { uncheckedInApp } = await createQuery(context).select(UNATTENDED)
   await cloud.clock.advance('17m')
