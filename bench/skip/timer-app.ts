@@ -54,7 +54,6 @@ export async function synthTimerApp(outdir: string, options: TimerAppOptions = {
       new TransactionalOutbox(stack, name, {
         source: name,
         monitoring: { topic },
-        verify: { hourly: true, memorySize: 512 },
         retention: Duration.days(14),
         archive: true,
         keepArchiveFor: Duration.days(365),

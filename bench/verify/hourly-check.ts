@@ -30,7 +30,6 @@ export async function measureHourlyCheck(setting: Setting): Promise<Figure[]> {
         [ENVIRONMENT.verifyStack]: 'Shop',
         [ENVIRONMENT.verifyOutbox]: outboxName,
         [ENVIRONMENT.verifyRangeSeconds]: String(6 * 86_400),
-        [ENVIRONMENT.verifyHourly]: 'true',
       },
     })
     const { result, milliseconds, cpuMilliseconds, peakMegabytes } = await fn.run(1).finally(() => fn.stop())

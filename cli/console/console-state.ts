@@ -11,8 +11,6 @@ export interface ConsoleState {
   readonly advancing: number
   /** Null unless the console is moving the clock. */
   readonly move: ClockMove | null
-  /** The app has a scheduled `verify`, and a skip has switched it off. */
-  readonly isVerifyOff: boolean
   /** EventBridge is cut off. */
   readonly isCut: boolean
   /** The error from a table or queue that did not respond. Null if the state is up to date. */

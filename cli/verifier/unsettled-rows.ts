@@ -8,6 +8,7 @@ import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { rowKey } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
 import type { Deployment } from '../commands/shared/deployment/deployment.js'
+import { findQuietUntil } from '../commands/shared/rows/published-keys.js'
 import {
   type PublishedEvent,
   publishedRows,
@@ -95,7 +96,10 @@ export class UnsettledRows {
       const from = this.#read.readUntil
       // A scan costs the same for any range.
       const needsScan = !isAllIndexed(periods, from, clock.now())
-      const to = Math.min(until, needsScan ? unindexedUntil + 1 : from + length) - 1
+      // After days without a run, the empty hours would cost a query for each shard too.
+      const isBehind = !needsScan && until - from > 2 * LONGEST_SLICE_MS
+      const start = isBehind ? await findQuietUntil(deployment, periods, { from, to: until }) : from
+      const to = Math.min(until, needsScan ? unindexedUntil + 1 : start + length) - 1
       if (needsScan && !(await isSmallTable(deployment))) {
         this.#read.unscanned = { from, to }
         this.#read.readUntil = to + 1

@@ -119,7 +119,19 @@ export function newFence(dueAt: number, random: string = randomSuffix()): string
   return `${new Date(dueAt).toISOString()}#${random}`
 }
 
-/** A fence has 33 characters, and this allows more than twice that. */
+/** The index has only keys, so the fence must tell a row that has its TTL from one that waits for an archive. */
+export const EXPIRING = '#ttl'
+
+/** The fence of a published row that has its TTL, and is in the index only for the scheduled check. */
+export function newExpiringFence(dueAt: number): string {
+  return `${newFence(dueAt)}${EXPIRING}`
+}
+
+export function isExpiring(fence: string): boolean {
+  return fence.endsWith(EXPIRING)
+}
+
+/** A fence has at most 37 characters, and this allows more than twice that. */
 const MAX_CHARACTERS = 80
 
 /** The format is checked first, because Date.parse also accepts other text, such as "5". */

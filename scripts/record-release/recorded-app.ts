@@ -47,7 +47,7 @@ function addShop(stack: Stack): void {
 function addProduction(stack: Stack, team: Stack): void {
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
     source: 'orders',
-    verify: { hourly: true },
+    verify: true,
     archive: true,
     monitoring: {},
   })

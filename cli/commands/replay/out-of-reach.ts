@@ -32,7 +32,7 @@ async function describeUnarchived(
   const periods = [
     { from: Math.min(...deployed.map(({ from }) => from)), to: createdAt - RANGE_SLACK, retention: 0 },
     { from: createdAt, to: now, retention },
-  ].map((period) => ({ ...period, isIndexed: false }))
+  ].map((period) => ({ ...period, isIndexed: false, isArchived: false }))
   const keptSince = findKeptSince(periods, { from: Date.parse(since), to: Date.parse(until) }, now)
   return keptSince === undefined
     ? undefined

@@ -44,7 +44,6 @@ function addOutbox(stack: Stack, source: string): { outbox: TransactionalOutbox;
     source,
     eventBus: EventBus.fromEventBusName(stack, 'Bus', BUS_NAME),
     monitoring: { topic },
-    verify: { hourly: true, memorySize: 512 },
     retention: Duration.days(14),
     archive: true,
     keepArchiveFor: Duration.days(365),

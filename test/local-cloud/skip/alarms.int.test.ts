@@ -25,6 +25,13 @@ async function setSchedule(cloud: LocalCloud, part: string, State: 'ENABLED' | '
   scheduler.destroy()
 }
 
+async function setRule(cloud: LocalCloud, action: 'disableRule' | 'enableRule') {
+  const rule = cloud.resources('AWS::Events::Rule').find(({ logicalId }) => logicalId.includes('Timers'))
+  const [EventBusName, Name] = String(rule?.ref).split('|')
+  const events = new EventBridge(cloud.clientConfig)
+  await events[action]({ EventBusName, Name }).finally(() => events.destroy())
+}
+
 it('no alarm fires for the runs that a skip leaves out, even if it is stopped', async () => {
   const cloud = await setUp(assembly)
   const start = cloud.clock.now()
@@ -56,15 +63,25 @@ it('an alarm that began early in a skip says since when', async () => {
   expect(firing[0]?.since).toBeLessThan(dueAt + 20 * MINUTE)
 })
 
-it('the scheduled verify stays off after a skip, even if its schedule is updated', async () => {
-  const cloud = await setUp(assembly)
-  await cloud.clock.skip(0)
-  const before = runsOf(cloud, 'Loans/Verifier')
-  await cloud.clock.skip('1d')
-  await setSchedule(cloud, 'Verif', 'ENABLED')
-  await setSchedule(cloud, 'Sweep', 'DISABLED')
-  await cloud.clock.advance('61m')
-  expect(runsOf(cloud, 'Loans/Verifier')).toEqual(before)
+it.each(['2h', '3d', '40d'])('a skip of %s raises the alarm for a missed event', async (duration) => {
+  const cloud = await setUp(await synth({ names: ['Loans'], outbox: { archive: false, keepArchiveFor: undefined } }))
+  const dueAt = cloud.clock.now() + MINUTE
+  await setTimers(cloud, { handled: { dueAt, later: [] } })
+  await cloud.clock.skip('10m')
+  await setRule(cloud, 'disableRule')
+  await setTimers(cloud, { lost: { dueAt, later: [] } })
+  await cloud.clock.skip('3m')
+  await setRule(cloud, 'enableRule')
+
+  const fired = cloud.clock.sleep(2 * HOUR - 1).then(() => firingAlarms(cloud))
+  await cloud.clock.skip(duration)
+
+  expect(await fired).toEqual(['events-missing'])
+  // As on AWS, the alarm ends when the event's row expires.
+  expect(firingAlarms(cloud)).toEqual(duration === '40d' ? [] : ['events-missing'])
+  expect(runsOf(cloud, 'Loans/Verifier').length).toBeLessThan(10)
+  const queries = cloud.calls({ service: 'dynamodb', operation: 'Query' })
+  expect(queries.length).toBeLessThan(1_500)
 })
 
 it('a real fault raises its alarm by the end of a skip, although no event is due', async () => {
@@ -86,9 +103,6 @@ it('a real fault raises its alarm by the end of a skip, although no event is due
   expect(await alarmsAfterSkip()).toEqual(['no-heartbeat'])
   await setSchedule(cloud, 'Sweep', 'ENABLED')
 
-  const rule = cloud.resources('AWS::Events::Rule').find(({ logicalId }) => logicalId.includes('Timers'))
-  const [EventBusName, Name] = String(rule?.ref).split('|')
-  const events = new EventBridge(cloud.clientConfig)
-  await events.disableRule({ EventBusName, Name }).finally(() => events.destroy())
+  await setRule(cloud, 'disableRule')
   expect(await alarmsAfterSkip()).toEqual(['consumer-stalled'])
 })

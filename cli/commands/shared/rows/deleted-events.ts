@@ -20,7 +20,7 @@ export async function describeDeletedEvents(
   const { environment } = deployment.outbox
   const inArchive = Number(environment[ENVIRONMENT.keepArchiveSeconds]) * 1_000 || Number.POSITIVE_INFINITY
   const lifetimes = periods.map((one) =>
-    one.isIndexed ? { ...one, retention: (one.retention ?? 0) + inArchive } : one,
+    one.isArchived ? { ...one, retention: (one.retention ?? 0) + inArchive } : one,
   )
   const keptSince = findKeptSince(lifetimes, range, now)
   return keptSince === undefined

@@ -2,12 +2,13 @@
 
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
 import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { dueBy, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
+import { dueBy, fenceTime, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { scanPages } from '../../../../lib/store/scan-rows.js'
+import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { CliError, isDenied } from '../../errors.js'
 import { isProvisioned } from '../aws/provisioned-reads.js'
 import type { Deployment } from '../deployment/deployment.js'
-import type { Span } from './retention-periods.js'
+import { periodsIn, type RetentionPeriod, type Span } from './retention-periods.js'
 
 const CONCURRENT_READS = 8
 const KEYS_PER_PAGE = 1_000
@@ -39,6 +40,26 @@ export async function* keysInIndex(
     onProgress(finished / SHARD_NAMES.length)
   }
   yield* interleaved(SHARD_NAMES.map(inShard))
+}
+
+/** No row in the index was published from `range.from` until just before this time. @throws the SDK's error */
+export async function findQuietUntil(
+  { clients, outbox }: Deployment,
+  periods: readonly RetentionPeriod[],
+  range: Span,
+): Promise<number> {
+  const retentions = periodsIn(periods, range).map(({ retention }) => retention)
+  if (retentions.length === 0 || !retentions.every((one) => one !== undefined)) return range.from
+  const index = new OwnerIndex(clients.documents, outbox)
+  const region = await clients.region()
+  const from = new Date(range.from + Math.min(...retentions)).toISOString()
+  const pages = await mapConcurrently(
+    SHARD_NAMES,
+    (name) => index.page({ shard: shardKey(OWNER.archive, region, name), from, limit: 1 }),
+    { concurrency: CONCURRENT_READS },
+  )
+  const dues = pages.flatMap(({ entries }) => entries.map(({ due }) => fenceTime(due) || 0))
+  return Math.max(range.from, Math.min(range.to, Math.min(...dues) - Math.max(...retentions)))
 }
 
 /** The rows of all Regions that were published in the range. @throws CliError, the SDK's error */

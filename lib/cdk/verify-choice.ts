@@ -1,0 +1,50 @@
+// The set-ups in which the scheduled check can fail, cost much more or see nothing. There, the app must decide about it.
+
+import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
+import type { NetworkProps } from './function.js'
+import type { OperatedOutbox } from './interfaces.js'
+import { finalProperty } from './synth/final-values.js'
+import { tableResource } from './table/app-table.js'
+
+/** For an outbox that has got the check by default. Call it at synth, because an app can still change its table. */
+export function validateUnaskedCheck(outbox: OperatedOutbox, { vpc }: NetworkProps): string[] {
+  const reasons = [
+    ...(vpc === undefined
+      ? []
+      : [
+          'In a VPC, every run fails unless it can reach CloudFormation and CloudWatch, through endpoints or NAT.',
+        ]),
+    ...(outbox.keys.sortKey === undefined
+      ? ['The table has no sort key, so a run may have to scan it.']
+      : []),
+    ...listTableReasons(outbox.table),
+  ]
+  return reasons.length === 0 ? [] : [askForChoice(reasons)]
+}
+
+export function askForChoice(reasons: readonly string[]): string {
+  return `Expected \`verify: true\` or \`verify: false\`. An hourly check finds the events that a consumer has missed, but here it needs your decision. ${reasons.join(' ')} See docs/nightly-check.md#when-synth-asks.`
+}
+
+const CAPACITY = 'the check adds an index write and reads for each event, which can throttle your writers'
+
+function listTableReasons(table: ITable): string[] {
+  const resource = tableResource(table)
+  if (resource === undefined)
+    return [`The table is imported, so synth cannot see its replicas or its capacity, and ${CAPACITY}.`]
+  const replicas = finalProperty(resource, 'replicas')
+  // A `Table` gets its replicas from custom resources.
+  const isReplicated =
+    (replicas !== undefined && !(Array.isArray(replicas) && replicas.length === 1)) ||
+    table.node.children.some(({ node }) => node.id.startsWith('Replica'))
+  return [
+    ...(finalProperty(resource, 'billingMode') === 'PAY_PER_REQUEST'
+      ? []
+      : [`The table is provisioned, and ${CAPACITY}.`]),
+    ...(isReplicated
+      ? [
+          "The table is replicated, so each Region pays for the added index write, and a run sees only its own Region's events.",
+        ]
+      : []),
+  ]
+}
