@@ -1,13 +1,17 @@
 // The set-ups in which the scheduled check can fail, cost much more or see nothing. There, the app must decide about it.
 
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
+import type { IRole } from 'aws-cdk-lib/aws-iam'
+import { consumersOf, isDeployedWith } from './consumer-registry.js'
 import type { NetworkProps } from './function.js'
+import { countPolicies, MAX_POLICIES } from './grants/role-policies.js'
+import { hasUngrantedKey } from './grants/verifiers.js'
 import type { OperatedOutbox } from './interfaces.js'
 import { finalProperty } from './synth/final-values.js'
 import { tableResource } from './table/app-table.js'
 
 /** For an outbox that has got the check by default. Call it at synth, because an app can still change its table. */
-export function validateUnaskedCheck(outbox: OperatedOutbox, { vpc }: NetworkProps): string[] {
+export function validateUnaskedCheck(outbox: OperatedOutbox, role: IRole, { vpc }: NetworkProps): string[] {
   const reasons = [
     ...(vpc === undefined
       ? []
@@ -18,12 +22,34 @@ export function validateUnaskedCheck(outbox: OperatedOutbox, { vpc }: NetworkPro
       ? ['The table has no sort key, so a run may have to scan it.']
       : []),
     ...listTableReasons(outbox.table),
+    ...listRoleReasons(outbox, role),
   ]
-  return reasons.length === 0 ? [] : [askForChoice(reasons)]
+  if (reasons.length === 0) return []
+  return [
+    `Expected \`verify: true\` or \`verify: false\`. An hourly check finds the events that a consumer has missed, but here it needs your decision. ${reasons.join(' ')} See docs/nightly-check.md#when-synth-asks.`,
+  ]
 }
 
-export function askForChoice(reasons: readonly string[]): string {
-  return `Expected \`verify: true\` or \`verify: false\`. An hourly check finds the events that a consumer has missed, but here it needs your decision. ${reasons.join(' ')} See docs/nightly-check.md#when-synth-asks.`
+function listRoleReasons(outbox: OperatedOutbox, role: IRole): string[] {
+  const handlers = consumersOf(outbox).flatMap((consumer) =>
+    isDeployedWith(consumer, outbox) ? consumer.handler : [],
+  )
+  const encrypted = [outbox.relayFunction, outbox.sweeperFunction, outbox.redriveFunction, ...handlers].find(
+    hasUngrantedKey,
+  )
+  const policies = countPolicies(role)
+  return [
+    ...(encrypted === undefined
+      ? []
+      : [
+          `An aspect or an override encrypts the variables of '${encrypted.node.path}', so every run fails unless you let \`outbox.verifierFunction\` decrypt with that key.`,
+        ]),
+    ...(policies <= MAX_POLICIES
+      ? []
+      : [
+          `Its role needs ${policies} managed policies for your consumers' stacks, so the deployment fails unless you raise IAM's quota of ${MAX_POLICIES}.`,
+        ]),
+  ]
 }
 
 const CAPACITY = 'the check adds an index write and reads for each event, which can throttle your writers'

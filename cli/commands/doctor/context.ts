@@ -120,7 +120,7 @@ async function subscribersOf({
 }
 
 interface IndexSample {
-  /** Leaves out valid rows that wait for the archive, because there can be a week's worth of them. */
+  /** Leaves out valid published rows, because there can be weeks of them. */
   readonly entries: readonly IndexEntry[]
   /** The number of rows scanned, including the ones left out of `entries`. */
   readonly lookedAt: number
@@ -130,8 +130,8 @@ interface IndexSample {
 
 const MAX_ENTRIES = 5_000
 /**
- * The most 1 MB pages to scan: about 100,000 rows, or 2,500 read units. The scan needs this many to get past the rows
- * that wait for the archive.
+ * The most 1 MB pages to scan: about 100,000 rows, or 2,500 read units. The scan needs this many to get past the
+ * published rows.
  */
 const MAX_PAGES = 20
 

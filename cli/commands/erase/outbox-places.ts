@@ -5,7 +5,14 @@ import { paginate } from '../../../lib/aws/paginate.js'
 import { errorName } from '../../../lib/errors.js'
 import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
-import { dueBy, keyAttributes, type RowIdentity, rowKey } from '../../../lib/store/row.js'
+import {
+  dueBy,
+  EXPIRING,
+  isExpiring,
+  keyAttributes,
+  type RowIdentity,
+  rowKey,
+} from '../../../lib/store/row.js'
 import type { AggregateName } from '../arguments.js'
 import type { Feedback } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
@@ -137,9 +144,10 @@ async function readStates(
 }
 
 /** Predicts the condition of `deleteUnlessCopied`, for the plan. */
-function isBeingCopied(row: StoredRow | undefined, { clock }: Context): boolean {
+function isBeingCopied(row: StoredRow | undefined, { outbox, clock }: Context): boolean {
   const owner = ownerOf(String(row?.[ATTRIBUTE.shard]))
-  const isDue = String(row?.[ATTRIBUTE.due]) < dueBy(clock.now() + CLOCK_SLACK)
+  const due = String(row?.[ATTRIBUTE.due])
+  const isDue = due < dueBy(clock.now() + CLOCK_SLACK) && (hasArchive(outbox) || !isExpiring(due))
   return owner === OWNER.notice || (owner === OWNER.archive && isDue)
 }
 
@@ -154,7 +162,10 @@ async function deleteUnlessCopied(
   row: RowIdentity,
   wasPublished: boolean,
 ): Promise<boolean> {
-  const copied = 'begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND #due < :soon)'
+  // Without an archive, nothing copies a row that only waits for its TTL.
+  const sparesExpiring = hasArchive(outbox)
+  const isDue = `#due < :soon${sparesExpiring ? '' : ' AND NOT contains(#due, :expiring)'}`
+  const copied = `begins_with(#shard, :notice) OR (begins_with(#shard, :archive) AND ${isDue})`
   try {
     await clients.documents.send(
       new DeleteCommand({
@@ -171,6 +182,7 @@ async function deleteUnlessCopied(
           ':notice': `${OWNER.notice}#`,
           ':archive': `${OWNER.archive}#`,
           ':soon': dueBy(clock.now() + CLOCK_SLACK),
+          ...(!sparesExpiring && { ':expiring': EXPIRING }),
         },
       }),
     )

@@ -26,7 +26,7 @@ const EXPECTED = {
   ],
   consumer: [
     { name: 'consumer-stalled', when: 'will fire within an hour once a message waits' },
-    { name: 'verify-failing', when: 'can fire if the check is hourly, and thousands of events wait' },
+    { name: 'verify-failing', when: 'can fire if thousands of events wait' },
   ],
 } as const satisfies Record<string, readonly ExpectedAlarm[]>
 

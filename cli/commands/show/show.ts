@@ -2,7 +2,7 @@ import { ENVIRONMENT } from '../../../lib/environment.js'
 import { UNPUBLISHED_OWNERS } from '../../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, ownerOf } from '../../../lib/store/layout.js'
 import type { StoredRow } from '../../../lib/store/outbox-store.js'
-import { fenceTime, type RowKey, regionIn, rowKey } from '../../../lib/store/row.js'
+import { fenceTime, isExpiring, type RowKey, regionIn, rowKey } from '../../../lib/store/row.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { CliError } from '../errors.js'
 import { eventIdWords, inlineCommand, outboxCommand } from '../printed-command.js'
@@ -199,7 +199,7 @@ export function nextActor(
   { status, shard, due, identity }: SelectedRow,
   { outbox, region, claims, expiresAt }: NextActorOptions,
 ): NextActor {
-  if (shard === undefined) return unowned(status, expiresAt)
+  if (shard === undefined || isExpiring(due ?? '')) return unowned(status, expiresAt)
   const at = isoTime(fenceTime(due ?? ''))
   const where = regionIn(shard) === region ? '' : ` of ${regionIn(shard) ?? 'no Region'}`
   switch (ownerOf(shard)) {

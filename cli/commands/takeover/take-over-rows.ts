@@ -6,6 +6,7 @@ import { type IndexEntry, indexPages, OwnerIndex } from '../../../lib/store/owne
 import {
   aggregateKey,
   fenceTime,
+  isExpiring,
   keyText,
   newFence,
   type RowIdentity,
@@ -79,7 +80,9 @@ export async function takeOverRows(
       let isAtEnd = false
       const request = { shard: shardKey(owner, from, name), limit: PAGE }
       for await (const page of indexPages(index, request, { shouldStop: isInterrupted })) {
-        const entries = owner === OWNER.retry ? page.entries.toSorted(byEventId) : page.entries
+        // A published row that has its TTL needs no worker.
+        const waiting = page.entries.filter(({ due }) => !isExpiring(due))
+        const entries = owner === OWNER.retry ? waiting.toSorted(byEventId) : waiting
         const outcomes = await mapConcurrently(entries, (entry) => takeOverRow(entry, options), {
           concurrency: CONCURRENT_WRITES,
         })

@@ -64,12 +64,14 @@ it('an alarm that began early in a skip says since when', async () => {
 })
 
 it.each(['2h', '3d', '40d'])('a skip of %s raises the alarm for a missed event', async (duration) => {
-  const cloud = await setUp(await synth({ names: ['Loans'], outbox: { archive: false, keepArchiveFor: undefined } }))
+  const cloud = await setUp(
+    await synth({ names: ['Loans'], outbox: { archive: false, keepArchiveFor: undefined } }),
+  )
   const dueAt = cloud.clock.now() + MINUTE
-  await setTimers(cloud, { handled: { dueAt, later: [] } })
+  await setTimers(cloud, { handled: { dueAt, later: [], failsUntil: 0 } })
   await cloud.clock.skip('10m')
   await setRule(cloud, 'disableRule')
-  await setTimers(cloud, { lost: { dueAt, later: [] } })
+  await setTimers(cloud, { lost: { dueAt, later: [], failsUntil: 0 } })
   await cloud.clock.skip('3m')
   await setRule(cloud, 'enableRule')
 
@@ -92,7 +94,7 @@ it('a real fault raises its alarm by the end of a skip, although no event is due
   }
 
   cloud.faults.outage('events')
-  expect(await alarmsAfterSkip()).toEqual(['no-heartbeat'])
+  expect(await alarmsAfterSkip()).toEqual(['no-heartbeat', 'verify-failing'])
   cloud.faults.clear()
 
   cloud.faults.outage('s3')

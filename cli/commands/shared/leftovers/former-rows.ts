@@ -5,7 +5,7 @@ import { isNotFound } from '../../../../lib/errors.js'
 import { UNPUBLISHED_OWNERS } from '../../../../lib/store/backlog.js'
 import { ATTRIBUTE, OWNER, OWNER_INDEX, type Owner } from '../../../../lib/store/layout.js'
 import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { keyAttributes, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
+import { isExpiring, keyAttributes, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { type FoundRows, inEventOrder, scanRows } from '../../../../lib/store/scan-rows.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -60,7 +60,8 @@ async function queryRows(
   const shards = owners.flatMap((owner) => SHARD_NAMES.map((name) => shardKey(owner, region, name)))
   const readToEnd = async (shard: string): Promise<boolean> => {
     for await (const { entries, next } of indexPages(index, { shard, limit: PAGE }, { maxPages })) {
-      keys.push(...entries.map(({ key }) => key))
+      // A published row that has its TTL waits for nothing.
+      keys.push(...entries.flatMap(({ key, due }) => (isExpiring(due) ? [] : key)))
       if (next === undefined) return true
     }
     return false
