@@ -9,7 +9,7 @@ export type Speeds = Readonly<Record<Role, FunctionSpeed>>
 
 /**
  * The CPU times are from the parts `relay`, `consumer` and `idempotency`. Each call is assumed to take 10 ms. The
- * keeper waits a second for messages, and usually starts cold.
+ * keeper waits a second for messages, and usually starts cold. So does the hourly check, which makes about 130 calls.
  */
 export const SPEEDS: Speeds = {
   writer: { memoryMb: 256, cpuMs: 2, cpuMsPerEvent: 0, waitMs: 20 },
@@ -17,7 +17,11 @@ export const SPEEDS: Speeds = {
   consumer: { memoryMb: 256, cpuMs: 1, cpuMsPerEvent: 1.25, waitMs: 20 },
   sweeper: { memoryMb: 512, cpuMs: 10, cpuMsPerEvent: 0, waitMs: 40 },
   keeper: { memoryMb: 512, cpuMs: 0, cpuMsPerEvent: 0, waitMs: 1_300 },
+  verifier: { memoryMb: 512, cpuMs: 600, cpuMsPerEvent: 0.15, waitMs: 600 },
 }
+
+/** With a large index, a sweep makes 160 further queries, four at a time. Each is assumed to take 0.5 ms of CPU time. */
+export const BUSY_SPEEDS: Speeds = { ...SPEEDS, sweeper: { ...SPEEDS.sweeper, cpuMs: 90, waitMs: 440 } }
 
 /** Each of these functions makes one call where ours make two or three. */
 export const HAND_WRITTEN_SPEEDS: Speeds = {
@@ -75,11 +79,12 @@ export function monthlyBill({ eventsPerSecond, event, idleHour, template, metric
   const withoutWriter = (of: Of): number => month((usage, role) => (role === 'writer' ? 0 : of(usage, role)))
   const ownUnits = (role: Role): number => (role === 'writer' || role === 'consumer' ? OWN_WRITE_UNITS : 0)
   const gigabytes = month(({ storedByteDays }) => storedByteDays) / MONTH_DAYS / 1e9
+  const indexGigabytes = month(({ indexByteDays }) => indexByteDays) / MONTH_DAYS / 1e9
   const scheduledRuns = MONTH_HOURS * over(idleHour, ({ invocations }) => invocations)
   return {
     'DynamoDB writes': month(({ writeUnits }, role) => writeUnits - ownUnits(role)) * PRICE.writeUnit,
     'DynamoDB reads': month(({ readUnits }) => readUnits) * PRICE.readUnit,
-    'DynamoDB storage': gigabytes * PRICE.tableGigabyteMonth,
+    'DynamoDB storage': (gigabytes + indexGigabytes) * PRICE.tableGigabyteMonth,
     'point-in-time recovery': gigabytes * PRICE.recoveryGigabyteMonth,
     EventBridge: month(({ busEvents }) => busEvents) * PRICE.event,
     'SQS messages': month(({ queueRequests }) => queueRequests) * PRICE.queueRequest,
@@ -89,7 +94,7 @@ export function monthlyBill({ eventsPerSecond, event, idleHour, template, metric
     'schedules and S3':
       scheduledRuns * PRICE.scheduledRun +
       month(({ bucketRequests }) => bucketRequests) * PRICE.bucketRequest,
-    metrics: sum(Object.values(metrics)) * PRICE.metricMonth,
+    metrics: sum(Object.values(metrics)) * PRICE.metricMonth + month(({ metricReads }) => metricReads) * PRICE.metricRead,
     alarms: template.alarmMetrics * PRICE.alarmMetricMonth,
   }
 }

@@ -28,6 +28,8 @@ export const PRICE = {
   // As quoted by https://signoz.io/guides/cloudwatch-pricing
   metricMonth: 0.3,
   alarmMetricMonth: 0.1,
+  // Assumed, for each metric of GetMetricData and for any other request. It adds less than 0.01 USD to the bill.
+  metricRead: 0.01 / 1e3,
   // As quoted by https://cloudburn.io/blog/amazon-eventbridge-pricing
   scheduledRun: 1 / 1e6,
   // As quoted by https://cloudburn.io/blog/amazon-sqs-pricing : a standard queue

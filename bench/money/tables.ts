@@ -1,6 +1,7 @@
 import { totalCalls } from '../shared/meter.js'
 import type { Counts, LayoutCounts, Load, Rate, StackCounts, TemplateCounts, Usage } from '../units/counts.js'
 import {
+  BUSY_SPEEDS,
   HAND_WRITTEN_SPEEDS,
   LINES,
   type Line,
@@ -33,10 +34,11 @@ export function costTables(counts: Counts): readonly CostTable[] {
   )
 }
 
-function workload(stack: StackCounts, rate: Rate | 0, speeds = SPEEDS): Workload {
+function workload(stack: StackCounts, rate: Rate | 0, speeds = rate === 0 ? SPEEDS : BUSY_SPEEDS): Workload {
   const event = rate === 0 ? {} : stack.event[rate]
   const metrics = stack.metrics[rate === 0 ? 'idle' : 'busy']
-  return { ...stack, eventsPerSecond: rate, event, metrics, speeds }
+  const idleHour = rate === 0 ? stack.idleHour : stack.busyHour
+  return { ...stack, eventsPerSecond: rate, idleHour, event, metrics, speeds }
 }
 
 function monthly(load: Workload): number {
@@ -190,6 +192,7 @@ function tableToBus({ steps, outbox }: Counts): CostTable {
   const inputs = { rowBytes: ROW_BYTES, functionUsd }
   const { pipes, streamFunction, polling } = alternativeCosts(inputs)
   const costs = [
+    outboxCost([steps.write, steps.relayToArchive], inputs),
     outboxCost([steps.write, steps.relay], inputs),
     outboxCost([steps.write, steps.relayToArchive, steps.archive], inputs),
     outboxCost([steps.write, steps.sweep], inputs),
@@ -205,6 +208,7 @@ function tableToBus({ steps, outbox }: Counts): CostTable {
     header: [
       'USD a million',
       'by default',
+      '`verify: false`',
       'with archive',
       'by the sweeper',
       'Pipes',
@@ -225,7 +229,7 @@ function tableToBus({ steps, outbox }: Counts): CostTable {
 const STEP_NAMES: Readonly<Record<keyof Counts['steps'], string>> = {
   write: 'write the row and its index entry',
   relay: 'relay: read, send, mark, remove the index entry',
-  relayToArchive: 'relay with an archive, which moves the index entry',
+  relayToArchive: 'relay with an archive or `verify`, which moves the index entry',
   sweep: 'sweeper instead of the relay: find, read, claim, send, mark',
   archive: 'archive: read, then delete the row and its index entry',
   redrive: 'redrive, before the sweeper sends the event',

@@ -14,9 +14,13 @@ export interface Usage {
   readonly bucketRequests: number
   /** Each item's billed size, multiplied by the days until TTL deletes it. */
   readonly storedByteDays: number
+  /** The same for the items' entries in the index, which point-in-time recovery does not charge for. */
+  readonly indexByteDays: number
+  /** Each metric of a GetMetricData, and each other request to CloudWatch. */
+  readonly metricReads: number
 }
 
-export type Role = 'writer' | 'relay' | 'consumer' | 'sweeper' | 'keeper'
+export type Role = 'writer' | 'relay' | 'consumer' | 'sweeper' | 'keeper' | 'verifier'
 export type UsageByRole = Readonly<Partial<Record<Role, Usage>>>
 
 /** Events per invocation. */
@@ -67,6 +71,8 @@ export interface StackCounts {
   readonly template: TemplateCounts
   /** An hour without events. */
   readonly idleHour: UsageByRole
+  /** What the scheduled functions use in an hour with a large index, without their work on its events. */
+  readonly busyHour: UsageByRole
   /** One event, from its request to its effect. It includes the write units of the app's own two items. */
   readonly event: Readonly<Record<Load, UsageByRole>>
   readonly metrics: Readonly<Record<'idle' | 'busy', MetricCounts>>

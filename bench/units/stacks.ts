@@ -12,6 +12,7 @@ import {
   StartingPosition,
 } from 'aws-cdk-lib/aws-lambda'
 import { DynamoEventSource, SqsEventSource } from 'aws-cdk-lib/aws-lambda-event-sources'
+import type { CfnSchedule } from 'aws-cdk-lib/aws-scheduler'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Queue } from 'aws-cdk-lib/aws-sqs'
 import { defineConsumer } from 'serverless-outbox'
@@ -56,6 +57,9 @@ export function outboxStack(
     outbox.addConsumer(definition, { handler, inbox: { table } })
     table.grant(handler, 'dynamodb:PutItem')
   }
+  // The count starts the check's runs itself, so that it does not depend on the time of day.
+  const schedule = outbox.node.findChild('VerifySchedule').node.defaultChild as CfnSchedule
+  schedule.state = 'DISABLED'
   return stack
 }
 

@@ -20,6 +20,7 @@ import {
   TINY_LOAD,
   type UsageByRole,
 } from './counts.js'
+import { countIdleRun, countLargeIndex, countReads, hasCheck, runCheck } from './scheduled-check.js'
 import {
   CONSUMER_NAME,
   type CodeOf,
@@ -81,14 +82,17 @@ async function countStack(stack: Stack, assembly: string, isTiny: boolean): Prom
     await cloud.quiet()
     // The count starts and ends between scheduled runs. Otherwise it would include part of the keeper's first run.
     await cloud.clock.advance('10s')
+    const isChecked = hasCheck(cloud)
+    if (isChecked) await runCheck(cloud)
     const hours = isTiny ? KEEPER_INTERVAL.toHours({ integral: false }) : 1
-    const idleHour = await countUsage(cloud, { roles: ['sweeper', 'keeper'], per: hours }, () =>
+    const scheduled = await countUsage(cloud, { roles: ['sweeper', 'keeper'], per: hours }, () =>
       cloud.clock.advance(hours * 3_600_000),
     )
+    const idleHour = { ...scheduled, ...(isChecked && (await countIdleRun(cloud))) }
     const idle = await countMetrics(cloud)
     // A tiny run counts one small batch, which stands in for every load.
     const tiny = isTiny ? await countEvent(cloud, BATCHES[TINY_LOAD], 1) : undefined
-    const event = {
+    const counted = {
       1: tiny ?? (await countEvent(cloud, BATCHES[1])),
       100: tiny ?? (await countEvent(cloud, BATCHES[100])),
       1000: tiny ?? (await countEvent(cloud, BATCHES[1000])),
@@ -96,8 +100,18 @@ async function countStack(stack: Stack, assembly: string, isTiny: boolean): Prom
     }
     const rowBytes = Math.max(...(await storedItems(cloud)).map(itemBytes))
     const rowOverheadBytes = rowBytes - JSON.stringify(DATA).length
+    const withReads = isChecked ? await countReads(cloud, await countShipments(cloud)) : (one: UsageByRole) => one
+    const event = {
+      1: withReads(counted[1]),
+      100: withReads(counted[100]),
+      1000: withReads(counted[1000]),
+      full: withReads(counted.full),
+    }
     await sweepWithPendingEvent(cloud)
-    return { template, idleHour, event, metrics: { idle, busy: await countMetrics(cloud) }, rowOverheadBytes }
+    const metrics = { idle, busy: await countMetrics(cloud) }
+    await updateMapping(cloud, 'Relay', { Enabled: true })
+    const busyHour = { ...idleHour, ...(isChecked && (await countLargeIndex(cloud))) }
+    return { template, idleHour, busyHour, event, metrics, rowOverheadBytes }
   } finally {
     await cloud.stop()
   }
@@ -106,9 +120,7 @@ async function countStack(stack: Stack, assembly: string, isTiny: boolean): Prom
 /** Lets events pile up before the relay, and then before the consumer, so that both get batches of the given sizes. */
 async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_EVENTS): Promise<UsageByRole> {
   const events = Math.max(fewest, batches.relay)
-  const shipments = async (): Promise<number> =>
-    (await storedItems(cloud)).filter((item) => item['sk']?.S === 'SHIPMENT').length
-  const before = await shipments()
+  const before = await countShipments(cloud)
   await updateMapping(cloud, 'Relay', { Enabled: false })
   await updateMapping(cloud, CONSUMER_NAME, { Enabled: false })
   const usage = await countUsage(cloud, { roles: ['writer', 'relay', 'consumer'], per: events }, async () => {
@@ -116,7 +128,7 @@ async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_E
     await updateMapping(cloud, 'Relay', { Enabled: true, BatchSize: batches.relay })
     await updateMapping(cloud, CONSUMER_NAME, { Enabled: true, BatchSize: batches.consumer })
   })
-  const effects = (await shipments()) - before
+  const effects = (await countShipments(cloud)) - before
   if (effects !== events) throw new Error(`Expected ${events} requests to have an effect, got ${effects}`)
   for (const role of ['relay', 'consumer'] as const) {
     const size = 1 / (usage[role]?.invocations ?? 0)
@@ -124,6 +136,10 @@ async function countEvent(cloud: LocalCloud, batches: Batches, fewest = FEWEST_E
       throw new Error(`Expected the ${role} to get batches of ${batches[role]}, got ${size}`)
   }
   return usage
+}
+
+async function countShipments(cloud: LocalCloud): Promise<number> {
+  return (await storedItems(cloud)).filter((item) => item['sk']?.S === 'SHIPMENT').length
 }
 
 /** Under load, some sweep of each hour finds an event that is on its way. Only then does the sweeper report that count. */

@@ -16,6 +16,7 @@ export function addCustomBusResources(stack: Stack): void {
     source: SOURCE,
     customEventBus: true,
     monitoring: {},
+    verify: false,
   })
   const bus = outbox.customEventBus as CustomEventBus
   const common = { maxConcurrency: 2 }

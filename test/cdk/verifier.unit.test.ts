@@ -17,7 +17,7 @@ import { override, resource, setUpOutboxStack, variables } from '../support/cdk/
 import { orderPaid } from '../support/events.js'
 
 const POLICY = 'AWS::IAM::ManagedPolicy'
-const HOURLY = { archive: true, verify: { hourly: true } }
+const ARCHIVED = { archive: true, verify: true }
 
 /** Two stacks and a nested one, with customer keys and a role for each grant. */
 function setUpApp(verify: boolean, stackProps?: StackProps) {
@@ -42,61 +42,39 @@ function setUpApp(verify: boolean, stackProps?: StackProps) {
   return { app, shop: Template.fromStack(shop), team: Template.fromStack(team) }
 }
 
-it.each<[TransactionalOutboxProps, number, string]>([
-  [{ verify: true }, 6, 'cron(0 3 * * ? *)'],
-  [{ verify: true, retention: Duration.days(2) }, 2, 'cron(0 3 * * ? *)'],
-  [{ verify: { range: Duration.days(3), timeOfDay: '23:05' } }, 3, 'cron(5 23 * * ? *)'],
-  [HOURLY, 6, 'cron(0 * * * ? *)'],
-  [{ ...HOURLY, retention: Duration.days(2) }, 2, 'cron(0 * * * ? *)'],
-])('sets the range and the schedule (%#)', (props, days, ScheduleExpression) => {
+it.each<[TransactionalOutboxProps, number]>([
+  [{ verify: true }, 2],
+  [{ verify: { range: Duration.days(3) } }, 72],
+])('sets the range and the schedule (%#)', (props, hours) => {
   const template = setUpOutboxStack(props).template()
   const environment = variables(template, 'OutboxVerifier')
-  expect(parseVerifierEnvironment(environment)).toMatchObject({
-    rangeSeconds: days * 86_400,
-  })
+  expect(parseVerifierEnvironment(environment)).toMatchObject({ rangeSeconds: hours * 3_600 })
   // The commands recognise the other functions by their variables.
   expect(Object.keys(environment).filter((name) => /^OUTBOX_(?!VERIFY_)/.test(name))).toEqual([])
-  template.hasResourceProperties('AWS::Scheduler::Schedule', { ScheduleExpression })
+  template.hasResourceProperties('AWS::Scheduler::Schedule', { ScheduleExpression: 'cron(0 * * * ? *)' })
 })
 
 it.each<[object, string]>([
-  [{ verify: 'nightly' }, '`verify` to be `true` or'],
-  [{ verify: Duration.days(2) }, '`verify` to be `true` or'],
+  [{ verify: 'nightly' }, '`verify` to be `true`, `false` or'],
+  [{ verify: Duration.days(2) }, '`verify` to be `true`, `false` or'],
   [{ verify: { range: '6d' } }, '`verify.range` to be a Duration'],
-  [{ verify: { range: Duration.days(1) } }, '`verify.range` to be 93600 to 2592000 seconds'],
-  [{ verify: { range: Duration.days(31) } }, '`verify.range` to be 93600 to 2592000 seconds'],
-  [{ verify: true, retention: Duration.hours(25) }, '`retention` to be at least 26 hours'],
-  [{ verify: { timeOfDay: '24:00' } }, '`verify.timeOfDay` to be HH:MM in UTC'],
-  [{ verify: { timeOfDay: 3 } }, '`verify.timeOfDay` to be a string'],
+  [{ verify: { range: Duration.minutes(5) } }, '`verify.range` to be 3600 to 2592000 seconds'],
+  [{ verify: { range: Duration.days(31) } }, '`verify.range` to be 3600 to 2592000 seconds'],
   [{ verify: { memorySize: 64 } }, '`verify.memorySize` to be'],
-  [{ verify: { hourly: true } }, 'Add `archive: true`'],
-  [{ archive: true, verify: { hourly: 'false' } }, '`verify.hourly` to be `true` or `false`'],
-  [{ archive: true, verify: { hourly: true, timeOfDay: '03:00' } }, 'no `verify.timeOfDay` with'],
-  [{ archive: true, verify: { hourly: true, range: Duration.minutes(5) } }, '`verify.range` to be 3600 to'],
+  [{ verify: { hourly: true } }, 'Expected no `verify.hourly`. Remove it'],
+  [{ verify: { timeOfDay: '03:00' } }, 'Expected no `verify.timeOfDay`. Remove it'],
 ])('refuses %j', (props, message) => {
   expect(() => setUpOutboxStack(props)).toThrow(message)
 })
 
 it.each([
-  [true, 2_048],
-  [{ memorySize: 512 }, 512],
+  [true, 512],
+  [{ memorySize: 2_048 }, 2_048],
 ])('gives the function of %j %i MiB', (verify, MemorySize) => {
   const template = setUpOutboxStack({ verify }).template()
   expect(resource(template, 'AWS::Lambda::Function', 'OutboxVerifier').Properties).toMatchObject({
     MemorySize,
   })
-})
-
-it.each([true, false])('keeps writers from the checkpoint only with the hourly check (%s)', (hourly) => {
-  const { stack, outbox, template } = setUpOutboxStack({ archive: true, verify: { hourly } })
-  outbox.grantWrite(handlerFunction(stack, 'Writer'))
-  const policy = JSON.stringify(resource(template(), 'AWS::IAM::Policy', 'Writer'))
-  expect(policy.includes('OUTBOX-VERIFY#*')).toBe(hourly)
-  expect(/OUTBOX-VERIFY|hourly/i.test(JSON.stringify(template()))).toBe(hourly)
-})
-
-it('adds nothing without the prop', () => {
-  expect(JSON.stringify(setUpOutboxStack().template())).not.toMatch(/verif/i)
 })
 
 describe.each<[string, StackProps]>([
@@ -179,22 +157,21 @@ describe('the alarms', () => {
 
   it.each<[string, TransactionalOutboxProps, string]>([
     ['events-missing', { verify: true }, '3d'],
-    ['events-missing', HOURLY, '3d'],
-    ['verify-failing', { verify: true }, '50h'],
-    ['verify-failing', HOURLY, '4h'],
+    ['events-missing', ARCHIVED, '3d'],
+    ['verify-failing', { verify: true }, '4h'],
   ])('%s with %j names its log, and no `verify` with a range of its own', (name, props, since) => {
     const alarm = alarmsOf(setUpOutboxStack(props).template()).get(name)
     const text = descriptionText(alarm?.AlarmDescription ?? '')
     expect(text).toMatch(new RegExp(`Run \`aws logs tail \\S+VerifierLogs\\S+ --since ${since}\``))
     expect(text).not.toContain('outbox verify')
-    expect(text.includes('outbox replay')).toBe(name === 'events-missing' && props === HOURLY)
+    expect(text.includes('outbox replay')).toBe(name === 'events-missing' && props === ARCHIVED)
   })
 
   describe('events-missing with the longest names', () => {
     /** The description as CloudFormation can make it, in a stack with two outboxes. */
     function deployedDescription(logGroupName?: string): string {
       const stack = new Stack(new App(), 'S'.repeat(128))
-      const outbox = new TransactionalOutbox(stack, 'Outbox', HOURLY)
+      const outbox = new TransactionalOutbox(stack, 'Outbox', ARCHIVED)
       new TransactionalOutbox(stack, 'Other')
       if (logGroupName) override(outbox.node.findChild('VerifierLogs'), 'LogGroupName', logGroupName)
       const [, alarm] =
@@ -224,11 +201,11 @@ describe('the alarms', () => {
   })
 
   it.each<[string, number[], number[]]>([
-    ['every run succeeds after a switch from the nightly check', [1, 2, 3, 4, 5, 6, 7, 8], []],
+    ['every run succeeds after an upgrade from the nightly check', [1, 2, 3, 4, 5, 6, 7, 8], []],
     ['two runs fail', [1, 4, 5, 6, 7, 8], []],
     ['the runs stop', [1, 2], [7, 8]],
-  ])('the hourly verify-failing, if %s', (_, goodHours, firing) => {
-    const alarm = alarmsOf(setUpOutboxStack(HOURLY).template()).get('verify-failing')
+  ])('verify-failing, if %s', (_, goodHours, firing) => {
+    const alarm = alarmsOf(setUpOutboxStack(ARCHIVED).template()).get('verify-failing')
     const history = alarmHistory(alarm, 8 * 60, (minute) => ({
       VerifyExpected: minute < 0 && 1,
       VerifyExpectedHourly: minute >= 0 && 1,
@@ -239,37 +216,7 @@ describe('the alarms', () => {
     )
   })
 
-  it.each([26, 48, 49])(
-    'verify-failing allows a slow run, but no failed one, with a range of %i hours',
-    (hours) => {
-      const template = setUpOutboxStack({ verify: { range: Duration.hours(hours) } }).template()
-      const simulate = (goodHours: number[]) =>
-        alarmHistory(alarmsOf(template).get('verify-failing'), 80 * 60, (minute) => ({
-          VerifyExpected: minute >= 0 && minute % 60 === 59 && 1,
-          VerifyCompleted: goodHours.includes(minute / 60) && 1,
-        }))
-      expect(simulate([25.25, 49, 73.25]).at(80 * 60)).toMatchObject({
-        state: 'OK',
-        since: expect.toSatisfy((minute) => minute <= 0),
-      })
-      expect(simulate([23, 71]).at(52 * 60).state).toBe('ALARM')
-    },
-  )
-
-  it.each<[string, number[], number[]]>([
-    ['every run succeeds', [23, 47, 71, 95], []],
-    ['the first run fails', [47, 71, 95], []],
-    ['one run fails', [23, 71, 95], []],
-    ['two runs fail', [23, 95], [74, 95]],
-    ['no run starts', [], [49, 100]],
-  ])('verify-failing, if %s', (_, goodHours, firstAndLast) => {
-    const history = alarmHistory(alarms.get('verify-failing'), 100 * 60, (minute) => ({
-      VerifyExpected: minute >= 0 && minute % 60 === 0 && 1,
-      VerifyCompleted: goodHours.includes(minute / 60) && 1,
-    }))
-    const firing = Array.from({ length: 101 }, (_, hour) => hour).filter(
-      (hour) => history.at(hour * 60).state === 'ALARM',
-    )
-    expect([...firing.slice(0, 1), ...firing.slice(-1)]).toEqual(firstAndLast)
+  it('verify-failing names the prop that gives a run more time', () => {
+    expect(descriptionText(alarms.get('verify-failing')?.AlarmDescription ?? '')).toContain('`verify.memorySize`')
   })
 })

@@ -140,10 +140,10 @@ describe('a chaos run', () => {
     expect(code).toBe(0)
   })
 
-  it('loses events on purpose, which the nightly check and verify find exactly', async () => {
+  it('loses events on purpose, which the hourly check and verify find exactly', async () => {
     const out: string[] = []
     const errors: string[] = []
-    const code = await chaosCommand('--only losses --events 20 --seed 2 --json'.split(' '), {
+    const code = await chaosCommand('--only losses --events 20 --seed 1 --json'.split(' '), {
       out: (line) => out.push(line),
       error: (line) => errors.push(line),
     })
@@ -151,9 +151,9 @@ describe('a chaos run', () => {
     const { losses } = JSON.parse(out.join(''))
     expect(losses).toMatchObject({
       committed: 20,
-      lost: 26,
-      quietNights: 3,
-      byAlarm: 4,
+      lost: 30,
+      hours: 37,
+      byHourlyAlarm: 8,
       overlooked: 0,
       accused: 0,
       notOnce: 0,
@@ -196,7 +196,7 @@ if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
     expect(code).toBe(1)
   })
 
-// A run with the hourly check takes minutes too.
+// The seed above has no archive, and this one has.
 if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
   it.each(['classic', 'custom'])(
     'the hourly check reports exactly the lost events on a %s bus, until their repair',
@@ -209,7 +209,7 @@ if (process.env['OUTBOX_LONG_TESTS'] !== undefined)
       })
       expect(errors.at(-1), errors.join('\n')).toMatch(/^The losses' part took/)
       const { losses } = JSON.parse(out.join(''))
-      expect(losses).toMatchObject({ hours: 31, byHourlyAlarm: 8, overlooked: 0, accused: 0, notOnce: 0 })
+      expect(losses).toMatchObject({ hours: 37, byHourlyAlarm: 8, overlooked: 0, accused: 0, notOnce: 0 })
       expect(losses.slowestMinutes).toBeLessThanOrEqual(120)
       expect(code).toBe(0)
     },

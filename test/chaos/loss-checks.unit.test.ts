@@ -32,19 +32,3 @@ it('fails for a total that is not exact', () => {
   checks.totalled(4, 30)
   expect([checks.result.totalOffBy, checks.problems.length]).toEqual([-26, 1])
 })
-
-const run = (missing: number, completed = true) => ({ events: 9, missing, completed, unchecked: [] })
-
-it.each([
-  ['a quiet night', 0, [run(0)], [], true],
-  ['an alarm for a loss', 2, [run(2)], ['events-missing'], true],
-  ['a loss without an alarm', 2, [run(2)], [], false],
-  ['a wrong count', 2, [run(3)], ['events-missing'], false],
-  ['a false alarm', 0, [run(0)], ['verify-failing'], false],
-  ['a check that did not run', 0, [], [], false],
-  ['a check that did not complete', 0, [run(0, false)], [], false],
-])('judges %s', (_, lost, runs, ringing, isRight) => {
-  const checks = new LossChecks()
-  expect(checks.checkedNightly('Now', lost, runs, ringing)).toBe(isRight)
-  expect(checks.problems).toHaveLength(isRight ? 0 : 1)
-})

@@ -55,7 +55,7 @@ describe("parsing the outbox's calls", () => {
   })
 
   it('markedEvents finds only the statements that mark a row as published', () => {
-    const marks: readonly TransitionName[] = ['publish', 'publishForArchive']
+    const marks: readonly TransitionName[] = ['publish', 'publishForVerify', 'publishForArchive']
     const others = (Object.keys(TRANSITIONS) as TransitionName[]).filter((name) => !marks.includes(name))
     const Statements = [
       ...others.filter((name) => name !== 'redrive').map((name) => statementFor(name, name)),

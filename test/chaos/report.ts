@@ -65,12 +65,7 @@ const CHANGES_FIELDS: readonly (readonly [keyof ChangesResult, string])[] = [
 const LOSSES_FIELDS: readonly (readonly [keyof LossesResult, string])[] = [
   ['committed', 'events that were committed for verify to check'],
   ['traffic', 'further events that kept the queues busy'],
-  ['quietNights', 'healthy nights without an alarm'],
-  ['byAlarm', 'lost deliveries for which the nightly check raised its alarm'],
-  [
-    'hours',
-    'hours in which the hourly check and its alarms were right (a seed that 4 divides has these, and no nights)',
-  ],
+  ['hours', 'hours in which the hourly check and its alarms were right'],
   ['byHourlyAlarm', 'lost deliveries that the hourly check reported'],
   ['slowestMinutes', 'the longest time from such a loss until the run saw it reported'],
   ['waiting', 'deliveries that were only late, and that verify did not name'],

@@ -188,6 +188,7 @@ function tableOfTheApp(): Stack {
     table,
     eventBus: new EventBus(stack, 'Events'),
     monitoring: {},
+    verify: true,
   })
   outbox.guardTable()
   outbox.guardEventBus()

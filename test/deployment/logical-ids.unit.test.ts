@@ -100,6 +100,7 @@ const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly stri
       'OutboxRelay5EB66629',
       'OutboxRememberingKeeperFE8A32E7',
       'OutboxSweeperD9EF836C',
+      'OutboxVerifier8A659242',
     ],
     'AWS::Logs::LogGroup': [
       'OutboxFifoKeeperLogsCBA4F77B',
@@ -111,6 +112,7 @@ const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly stri
       'OutboxRelayLogsDE212B1C',
       'OutboxRememberingKeeperLogsF00324A2',
       'OutboxSweeperLogsC3360BD5',
+      'OutboxVerifierLogs9FA8D404',
     ],
     'AWS::Scheduler::Schedule': [
       'OutboxFifoKeeperScheduleB563B70F',
@@ -120,6 +122,7 @@ const LOGICAL_IDS: Readonly<Record<string, Readonly<Record<string, readonly stri
       'OutboxPlainKeeperSchedule3B239845',
       'OutboxRememberingKeeperScheduleC9C8AE71',
       'OutboxSweepScheduleE07111D1',
+      'OutboxVerifyScheduleB93C260B',
     ],
   },
 }

@@ -22,6 +22,7 @@ function resources(tag: (app: App) => void) {
     archive: true,
     eventArchive: {},
     encryptionKey: new Key(stack, 'Key'),
+    verify: true,
     vpc: new Vpc(stack, 'Vpc'),
     monitoring: { dashboard: true },
   })

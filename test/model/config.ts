@@ -65,6 +65,8 @@ export interface ModelConfig {
   /** Whether operators may drop dead letters and scheduled events. */
   readonly drops: boolean
   readonly archive: boolean
+  /** Whether a published row stays in the index without an archive. The sweeper may take it out, as after a rollback. */
+  readonly verifier: boolean
   /** Whether TTL deletes published rows. Leaving them in the table keeps a run small. */
   readonly ttl: boolean
   readonly protocol: Protocol
@@ -94,6 +96,7 @@ export function modelConfig({ protocol, ...settings }: Settings): ModelConfig {
     redrives: 0,
     drops: false,
     archive: false,
+    verifier: false,
     ttl: false,
     transitions: ALL_TRANSITIONS,
     overlapsAllowed: true,

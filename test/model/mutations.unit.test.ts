@@ -37,7 +37,8 @@ describe('the conditions of the transitions', () => {
   it.each(clauses)(
     '%s breaks an invariant without its condition on %s',
     (name, attribute) => {
-      const { violation } = explore({ ...COMPETING_WORKERS, transitions: withoutClause(attribute, name) })
+      const transitions = withoutClause(attribute, name)
+      const { violation } = explore({ ...COMPETING_WORKERS, verifier: name === 'publishForVerify', transitions })
       expect(violation).toBeDefined()
     },
     TIMEOUT,

@@ -111,6 +111,14 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
       'messageTwice',
     ],
   },
+  'rows that stay in the index for the scheduled check': {
+    ...DEATHS,
+    archive: false,
+    verifier: true,
+    faults: 3,
+    redrives: 1,
+    kinds: ['relayCrash', 'sweeperCrash', 'markFails', 'responseLost', 'leaseExpires', 'rejected', 'messageTwice'],
+  },
   'lost responses from the table': {
     ...DEATHS,
     relays: 2,

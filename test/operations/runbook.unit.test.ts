@@ -21,7 +21,7 @@ const sections = readRunbook()
 const template = setUpMonitoredStack(
   (stack) => ({
     archive: true,
-    verify: { hourly: true },
+    verify: true,
     encryptionKey: new Key(stack, 'Key'),
     monitoring: { alarms: 'all' },
   }),

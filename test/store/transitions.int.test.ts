@@ -53,6 +53,12 @@ const foreign = {
 const failure = { attempts: 2, failedAt: '2026-11-30T12:00:30.000Z', error: 'InvalidArgument: it\'s "bad"' }
 const values: { readonly [Name in TransitionName]: ValuesOf<Name> } = {
   publish: { publishedAt: '2026-11-30T12:00:01.000Z', expiresAt: 1_796_040_001 },
+  publishForVerify: {
+    publishedAt: '2026-11-30T12:00:01.000Z',
+    expiresAt: 1_796_040_001,
+    newShard: 'A#eu-west-1#11',
+    newDue: LEASE,
+  },
   publishForArchive: {
     publishedAt: '2026-11-30T12:00:01.000Z',
     newShard: 'A#eu-west-1#11',
@@ -91,6 +97,8 @@ const steps: readonly (readonly [TransitionName, string, Row, Row])[] = [
     publishedFrom({ ...pending, obDue: LEASE }),
   ],
   ['publish', 'DEAD', dead, publishedFrom(dead)],
+  ['publishForVerify', 'PENDING', pending, { ...publishedFrom(pending), ...awaitingArchiveFrom(pending) }],
+  ['publishForVerify', 'DEAD', dead, { ...publishedFrom(dead), ...awaitingArchiveFrom(dead) }],
   ['publishForArchive', 'PENDING', pending, awaitingArchiveFrom(pending)],
   [
     'publishForArchive',
@@ -160,6 +168,7 @@ const steps: readonly (readonly [TransitionName, string, Row, Row])[] = [
 /** Each transition with rows that fail one clause of its condition. */
 const failedConditions: readonly (readonly [TransitionName, string, Row])[] = [
   ['publish', 'PUBLISHED already', published],
+  ['publishForVerify', 'PUBLISHED already', published],
   ['publishForArchive', 'PUBLISHED already', published],
   ['publishForArchive', 'PUBLISHED already, for the archive', { ...published, obShard: 'A#eu-west-1#11' }],
   ['archive', 'PENDING', pending],

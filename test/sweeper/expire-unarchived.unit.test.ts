@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { OWNER } from '../../lib/store/layout.js'
+import { newExpiringFence } from '../../lib/store/row.js'
 import {
   HOUR,
   idsOf,
@@ -19,6 +20,39 @@ async function sweepEveryShard(setup: SweeperSetup): Promise<void> {
     setup.clock.advance(MINUTE)
   }
 }
+
+describe('a published row that has its TTL, and is in the index for the scheduled check,', () => {
+  const expiring = (due: number) => ({ ...published, obDue: newExpiringFence(START + due), expiresAt: 1 })
+
+  it('is what the sweeper leaves of an event that it sends', async () => {
+    const setup = setUpSweeper({ hasVerifier: true, retentionSeconds: 3_600 })
+    setup.write(OWNER.retry, ['a1'], -MINUTE)
+    await setup.sweep()
+    expect(setup.state('a1')).toBe('PUBLISHED/archive')
+    expect(Number(setup.row('a1')['expiresAt']) * SECOND - setup.dueIn('a1') - START).toBeLessThan(SECOND)
+  })
+
+  it.each([Number.POSITIVE_INFINITY, -1])('is left to DynamoDB (largest scanned index: %d)', async (maxAtOnce) => {
+    const setup = setUpSweeper({ hasVerifier: true, random: () => (((setup.clock.now() - START) / MINUTE) % 32) / 32 })
+    setup.index.maxAtOnce = maxAtOnce
+    setup.write(OWNER.archive, ['a1'], 0, expiring(-2 * HOUR))
+    // These two waited for an archive that is now off. The check needs each until it is due, and no longer.
+    setup.write(OWNER.archive, ['a2'], -HOUR, published)
+    setup.write(OWNER.archive, ['a3'], HOUR, published)
+    await sweepEveryShard(setup)
+    expect(setup.states('a1', 'a2', 'a3')).toEqual(['PUBLISHED/archive', 'PUBLISHED', 'PUBLISHED/archive'])
+    expect(setup.row('a1')['expiresAt']).toBe(1)
+    expect(setup.row('a2')['expiresAt']).toBeLessThan(START / SECOND + 33 * 60)
+  })
+
+  it('leaves the index once the check is off', async () => {
+    const setup = setUpSweeper()
+    setup.write(OWNER.archive, ['a1'], 0, expiring(HOUR))
+    await sweepEveryShard(setup)
+    expect(setup.state('a1')).toBe('PUBLISHED')
+    expect(setup.row('a1')['expiresAt']).toBe((START + HOUR) / SECOND)
+  })
+})
 
 describe('expireUnarchived, after the archive was turned off', () => {
   it('removes a row from the index, and sets its TTL to the archive time, or to now if that has passed', async () => {

@@ -2,6 +2,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { z } from 'zod'
 import { putDropRecord, readRecords } from '../../cli/commands/shared/events/drop-records.js'
 import { createConsumer, defineConsumer, deliveryOf, Outbox } from '../../lib/index.js'
+import { countBacklog } from '../../lib/store/backlog.js'
+import { OwnerIndex } from '../../lib/store/owner-index.js'
+import { fenceTime } from '../../lib/store/row.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { masked, record } from './record-format.js'
 import {
@@ -211,6 +214,16 @@ describe.each([11, 12])('in format %i', (format) => {
     )
     expect(read).toEqual(keys.map((Key) => ({ ...Key, n: 1 })))
   })
+})
+
+it('in format 12, a published row in the index waits for nothing but its TTL', async () => {
+  const { indexed = {} } = recording(12)
+  const table = await tableWith(engine, [indexed])
+  const [, region = ''] = String(indexed['obShard']).split('#')
+  const backlog = await countBacklog(new OwnerIndex(table.client, table), region)
+  expect(backlog).toMatchObject({ pending: 0, waitingForArchive: 0, lowerBounds: [] })
+  expect(backlog.empty).not.toContain(indexed['obShard'])
+  expect(Number(indexed[table.ttlAttribute]) * 1_000).toBe(fenceTime(String(indexed['obDue'])))
 })
 
 it("in format 12, a message with a FIFO replay's attribute is a replay", async () => {

@@ -7,8 +7,14 @@ import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
 import { REPLAY_ATTRIBUTES } from '../../lib/consumer/message/replay-mark.js'
 import { sentAgainMark } from '../../lib/consumer/message/sent-again.js'
+import { settlements } from '../../lib/delivery/next-step.js'
+import { readRow } from '../../lib/delivery/pending-row.js'
 import { NoTurn } from '../../lib/errors.js'
 import { Outbox } from '../../lib/index.js'
+import { applyChanges } from '../../lib/store/apply-changes.js'
+import { OutboxStore } from '../../lib/store/outbox-store.js'
+import { keyOf } from '../../lib/store/row.js'
+import { systemClock } from '../../lib/util/clock.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
   batchOf,
@@ -32,6 +38,7 @@ import {
   request,
   requestAs,
   SKIP,
+  tableWith,
   unordered,
   write,
 } from './set-up-formats.js'
@@ -97,7 +104,17 @@ export async function record(engine: Engine): Promise<Recording> {
       changed.create({ aggregateId: 'a', availableAt: new Date(NOW + MINUTE), data: { step: 0 } }),
     ]),
     stopped: await stored(engine, startAgain),
+    indexed: await publishForVerify(await tableWith(engine, rows.slice(0, 1))),
   }
+}
+
+async function publishForVerify(table: EngineTable): Promise<Item | undefined> {
+  const [item = {}] = await items(table)
+  const row = readRow(item, keyOf(item, table.keys))
+  const options = { now: NOW, random: () => 0.5, retentionSeconds: 30 * 86_400, backoff: { base: 1, cap: 1 } }
+  const changes = settlements([row], () => ({ kind: 'published' }), { ...options, hasVerifier: true })
+  await applyChanges(changes.map(({ change }) => change), { ...options, store: new OutboxStore(table.client, table), clock: systemClock, until: Number.POSITIVE_INFINITY })
+  return (await items(table))[0]
 }
 
 function writeUnread({ tableName, client }: EngineTable): Promise<void> {

@@ -50,6 +50,8 @@ export interface Recording {
   readonly unordered?: readonly Item[]
   /** Since format 4: the record which says that `outbox recover` has copied a former inbox. */
   readonly recovered?: readonly Item[]
+  /** Since format 12: a published row that has its TTL, and stays in the index for the scheduled check. */
+  readonly indexed?: Item
   /** Since format 4: a dead letter in the bucket. */
   readonly kept?: { readonly key: string; readonly content: string }
   /** What the commands wrote in a local cloud: `replay` and `verify --resend` in format 5, and `redrive` in format 6. */

@@ -62,7 +62,7 @@ async function describeCheckpoint(context: CheckContext, lostId: string): Promis
 
 export const VERIFIER_CHECKS: readonly Check[] = [
   {
-    id: 'nightly-check',
+    id: 'hourly-check',
     kind: 'requirement',
     assumption:
       "The scheduled check's role can read all that an hourly run needs, and one missing event raises its alarm.",

@@ -42,7 +42,7 @@ const { cloud, events, documents, assembly, publish, must, cli, effects } = awai
     isEncrypted: true,
     sweeper,
     monitoring: {},
-    verify: { hourly: true },
+    verify: true,
   },
   CONSUMERS,
 )
@@ -196,9 +196,9 @@ it('fails a run that comes after its rows have expired', async () => {
 it.each([
   ['scans a small table', 1_000, { events: 1, completed: true }],
   ['does not get stuck scanning a large table', 1e9, { events: 0, completed: false }],
-])('%s for the time in which the archive was off', async (_, ItemCount, expected) => {
+])('%s for the time in which the check and the archive were off', async (_, ItemCount, expected) => {
   await passFullHour(cloud)
-  await cloud.deploy(assembly(CONSUMERS, { archive: false, verify: true }))
+  await cloud.deploy(assembly(CONSUMERS, { archive: false, verify: false }))
   await publish(order('Sent', `unindexed-${ItemCount}`, 1))
   await cloud.deploy(assembly(CONSUMERS))
   await cloud.clock.advance('15m')

@@ -23,14 +23,14 @@ function synth(name: string, fill: (stack: Stack) => void): string {
   return app.synth().directory
 }
 
-const shop = (release: typeof today, verify: true | today.VerifyProps) =>
+const shop = (release: typeof today, ) =>
   synth('Shop', (stack) => {
     const sweeper = { interval: Duration.hours(1) }
     const outbox = new release.TransactionalOutbox(stack, 'Outbox', {
       source: 'shop',
       archive: true,
       sweeper,
-      verify,
+      verify: true,
       monitoring: {},
     })
     outbox.table.grantReadWriteData(addFunction(stack, 'Careless'))
@@ -54,7 +54,7 @@ const post = (roleName?: string) =>
     consumer.grantVerify(new ManagedPolicy(stack, 'VerifyPolicy', { roles }))
   })
 
-const released = shop(await releaseConstructs(), true)
+const released = shop(await releaseConstructs())
 const cloud = await startEnforcedCloud({ assembly: released })
 const client = DynamoDBDocumentClient.from(new DynamoDBClient(cloud.clientConfig))
 const events = new EventBridgeClient(cloud.clientConfig)
@@ -76,7 +76,7 @@ it('is not completed while it can check no consumer', async () => {
 })
 
 it('becomes hourly, and finds the earlier loss once the other app has given its grant', async () => {
-  await cloud.deploy(shop(today, { hourly: true }))
+  await cloud.deploy(shop(today))
   expect(await runVerifier(cloud)).toMatchObject({ completed: false })
   await cloud.deploy(post(cloud.physicalId('Shop/Outbox/VerifierRole')))
   expect(await runVerifier(cloud)).toEqual({ events: 1, missing: 1, completed: true, unchecked: [] })

@@ -1,4 +1,4 @@
-// The nightly check and the commands, for an outbox with three sources. Each test continues where the one before ended.
+// The scheduled check and the commands, for an outbox with three sources. Each test continues where the one before ended.
 
 import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import type { TransactionalOutboxProps } from 'serverless-outbox/cdk'

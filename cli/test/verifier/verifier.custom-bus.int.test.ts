@@ -1,4 +1,4 @@
-// The nightly check on a custom bus, without an archive, on a table without a sort key.
+// The scheduled check on a custom bus, without an archive, on a table without a sort key.
 
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { PurgeQueueCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
@@ -40,7 +40,7 @@ it('accounts for a dropped event, and for a dead letter in the bucket', async ()
   await moveLetterToBucket()
   expect(await runVerifier(cloud)).toEqual({ events: 2, missing: 0, completed: true, unchecked: [] })
   expect(cloud.logLines(VERIFIER).join('\n')).toContain('1 dead, 1 dropped')
-  expect(cloud.calls({ caller: cloud.logicalId(VERIFIER), operation: 'GetObject' })).not.toEqual([])
+  expect(cloud.calls({ caller: cloud.logicalId(VERIFIER), operation: 'ListObjectsV2' })).not.toEqual([])
 })
 
 it('covers a consumer that is added later, in a nested stack', async () => {
@@ -51,5 +51,6 @@ it('covers a consumer that is added later, in a nested stack', async () => {
   await publish(order('Sent', 'lost', 1))
   await purge('Team/AuditStack/Audit')
   await must('resume', '--consumer', 'Audit')
-  expect(await runVerifier(cloud)).toEqual({ events: 4, missing: 1, completed: true, unchecked: [] })
+  // The dead letter's event is still open.
+  expect(await runVerifier(cloud)).toEqual({ events: 3, missing: 1, completed: true, unchecked: [] })
 })

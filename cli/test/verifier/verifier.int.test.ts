@@ -1,4 +1,4 @@
-// The nightly check on the classic bus, with an archive and a customer key, in two stacks. Each test continues where the one before ended.
+// The scheduled check on the classic bus, with an archive and a customer key, in two stacks. Each test continues where the one before ended.
 
 import { copyFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -15,6 +15,7 @@ import {
 import { GetFunctionConfigurationCommand, UpdateFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
 import { AwsError } from 'serverless-outbox/local'
 import { afterAll, expect, it, onTestFinished } from 'vitest'
+import { HOUR, MINUTE } from '../../../local/cloud/time/clock.js'
 import { awsClients } from '../../commands/shared/aws/clients.js'
 import { findOutbox } from '../../commands/shared/aws/find-outbox.js'
 import { type Deployed, order, setUp } from '../commands/verify/set-up.js'
@@ -50,16 +51,16 @@ it('can be removed in one deployment, and the other roles keep their rights', as
     expect(await verify([], { role })).toMatchObject({ code: 0, errors: [] })
 })
 
-it('can be added to deployed stacks, and first runs at its time of day', async () => {
-  const timeOfDay = new Date(cloud.clock.now() + 20 * 60_000).toISOString().slice(11, 16)
-  await cloud.deploy(assembly(CONSUMERS, { verify: { timeOfDay } }))
+it('can be added to deployed stacks, and first runs at the full hour', async () => {
+  await cloud.clock.advance(HOUR - ((cloud.clock.now() + 20 * MINUTE) % HOUR))
+  await cloud.deploy(assembly(CONSUMERS))
   await publish(order('Placed', 'a', 1), order('Sent', 'a', 2), order('Placed', 'dead', 1, { isBad: true }))
   await cloud.clock.advance('5m')
   expect(cloud.invocations(VERIFIER)).toEqual([])
 
   await cloud.clock.advance('16m')
   expect(cloud.logLines(VERIFIER).join('\n')).toContain('Every published event is accounted for.')
-  expect(cloud.logLines('Shop/Outbox/Sweeper').join('\n')).toContain('"VerifyExpected":1')
+  expect(cloud.logLines('Shop/Outbox/Sweeper').join('\n')).toContain('"VerifyExpectedHourly":1')
   expect(await readAlarm()).toBe('OK')
 })
 
@@ -72,7 +73,8 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
   await events.send(new DisableRuleCommand(findRule('Team/Mail')))
   await publish(order('Sent', 'lost', 1, { total: 987_654_321 }))
   await events.send(new EnableRuleCommand(findRule('Team/Mail')))
-  expect(await runVerifier(cloud)).toEqual({ events: 4, missing: 1, completed: true, unchecked: [] })
+  // The dead letter's event is still open.
+  expect(await runVerifier(cloud)).toEqual({ events: 2, missing: 1, completed: true, unchecked: [] })
   expect(await readAlarm()).toBe('ALARM')
   const log = cloud.logLines(VERIFIER).join('\n')
   expect(log).toMatch(/`outbox verify --since \S+ --until \S+ --stack Shop --outbox \S+ --region \S+`/)
@@ -82,7 +84,7 @@ it('raises its alarm for one lost event, until a completed run finds none', asyn
   const caller = cloud.logicalId(VERIFIER)
   cloud.faults.inject({ service: 'sqs', caller, kind: 'error', code: 'AccessDenied' })
   expect(await runVerifier(cloud)).toMatchObject({
-    missing: 0,
+    missing: 1,
     completed: false,
     unchecked: ['Mail', 'Shipping'],
   })
@@ -160,5 +162,6 @@ it('finds the loss of a consumer whose rule was deleted', async () => {
   await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
   await events.send(new DeleteRuleCommand({ EventBusName, Name }))
   await publish(order('Sent', 'b', 1))
-  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  const r = await runVerifier(cloud); console.log(cloud.logLines(VERIFIER).slice(-45).join('\n'))
+  expect(r).toMatchObject({ missing: 1, completed: true })
 })

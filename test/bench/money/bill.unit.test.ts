@@ -11,6 +11,8 @@ const nothing: Usage = {
   queueRequests: 0,
   bucketRequests: 0,
   storedByteDays: 0,
+  indexByteDays: 0,
+  metricReads: 0,
 }
 const empty: Workload = {
   // A million events in 30 days.

@@ -304,6 +304,7 @@ describe("an inbox in the outbox's table", () => {
       tableStreamArn: `${tableArn}/stream/2026`,
     }),
     tableHas: { ownerIndex: true, timeToLive: true, newImages: true },
+    verify: true,
   })
 
   it.each<[string, (stack: Stack) => object, (other: Stack, table: ITable) => ITable]>([

@@ -35,7 +35,7 @@ describe.each([...alarms])('the alarm %s', (name, { AlarmDescription: descriptio
     const text = descriptionText(description)
     expect(text).toMatch(
       /^(events|verify)-/.test(name)
-        ? /^[A-Z][^.]+\. Its log [^.]+\. Run `aws logs tail [^`]+`\. A good run .+\. docs\S+$/
+        ? /^[A-Z][^.]+\. Its log .+\. Run `aws logs tail [^`]+`\. A good run .+\. docs\S+$/
         : /^[A-Z][^.]+\. Run `npx outbox [^`]+ --stack Shop`\. (Log: `[^`]+`\. (To see the events, add `[^`]+`\. )?)?(A new consumer's [^`]+`[^`]+`\. )?docs\S+$/,
     )
     expect(text.endsWith(` docs/operations.md#${name}`)).toBe(true)

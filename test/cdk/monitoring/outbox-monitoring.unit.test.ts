@@ -18,6 +18,9 @@ it('`monitoring: false` creates no alarms and no heartbeat rule', () => {
   without.resourceCountIs('AWS::Events::Rule', 0)
 })
 
+/** The first consumer with an inbox gives the outbox its scheduled check. */
+const VERIFY_ALARMS = 2
+
 describe('the alarms of a consumer', () => {
   it("are in the consumer's stack, and need no exports", () => {
     const app = new App()
@@ -25,7 +28,7 @@ describe('the alarms of a consumer', () => {
     const team = new Stack(app, 'Shipping')
     const outbox = new TransactionalOutbox(shop, 'Outbox', { monitoring: { dashboard: true } })
     outbox.addConsumer(shipping, { scope: team, handler: handlerFunction(team) })
-    Template.fromStack(shop).resourceCountIs(ALARM, OUTBOX_ALARMS)
+    Template.fromStack(shop).resourceCountIs(ALARM, OUTBOX_ALARMS + VERIFY_ALARMS)
     const template = Template.fromStack(team)
     expect(
       Object.values(template.findResources(ALARM))
@@ -61,7 +64,7 @@ describe('the alarms of a consumer', () => {
       'keeperFailing',
     ])
     expect(outbox.monitoring?.monitorConsumer(consumer)).toBe(alarms)
-    template().resourceCountIs(ALARM, OUTBOX_ALARMS + 7)
+    template().resourceCountIs(ALARM, OUTBOX_ALARMS + VERIFY_ALARMS + 7)
   })
 
   it('are left out with `monitoring: false`', () => {

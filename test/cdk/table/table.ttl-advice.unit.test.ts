@@ -71,7 +71,7 @@ describe('without `ttlAttribute`, the outbox, a writer and an inbox in its table
     ['the attribute that an override has set', (stack) => ({ table: overridden(stack) }), 'until'],
     [
       '`expiresAt` in an imported table',
-      (stack) => ({ table: importedTable(stack), tableHas: { ...tableHas, timeToLive: true } }),
+      (stack) => ({ table: importedTable(stack), tableHas: { ...tableHas, timeToLive: true }, verify: true }),
       'expiresAt',
     ],
   ])('%s', (_, props, expected) => {

@@ -63,7 +63,7 @@ export class OnCall {
   }
 
   /**
-   * A new rule or subscriber can miss its first events, and no alarm finds those. They check only this consumer and this
+   * A new rule or subscriber can miss its first events, and the hourly check may not count those as owed. They check only this consumer and this
    * deployment, so that `verify` cannot hide a repair of the runbook that fails.
    *
    * @param since when the deployment began, in ISO 8601

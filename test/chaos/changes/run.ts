@@ -134,7 +134,7 @@ export class ChangesRun {
     for (const consumer of changed) this.#saboteur.repair(consumer)
     await this.#forget(round)
     const ringing = await ringingAlarms(this.#cloud)
-    this.#blameBystanders(round, ringing)
+    this.#blameBystanders(round, ringing, await this.#tracker.waiting())
     // Events that a consumer left behind can only be recovered once it exists again.
     if ([...deployments.values()].some(({ isUndone }) => isUndone))
       await this.#deploy(shapesWith(({ isUndone }) => !isUndone))
@@ -194,8 +194,11 @@ export class ChangesRun {
     }
   }
 
-  #blameBystanders({ incidents, isDeliveryPaused }: Round, ringing: readonly Notification[]): void {
+  #blameBystanders({ incidents, isDeliveryPaused }: Round, ringing: readonly Notification[], waiting: readonly Waiting[]): void {
+    // An event in any other place has a trace, which the hourly check must find.
+    const hasLoss = waiting.some(({ place }) => ['bus', 'undelivered queue', 'leftover'].includes(place.kind))
     const bystanders = ringing.filter(({ consumerName, section }) => {
+      if (section === 'events-missing') return !hasLoss
       // The shared keeper's alarm names no consumer, and no incident stops that keeper.
       if (consumerName === undefined) return !isDeliveryPaused || section === 'keeper-failing'
       const consumer = this.#consumerNamed(consumerName)

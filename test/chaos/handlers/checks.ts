@@ -76,7 +76,7 @@ export async function waitForEmptyQueues({ advance, depth, hasPendingRow }: Queu
 /**
  * Checks that each committed event took effect in each consumer, or is a dead letter for a good reason.
  *
- * @param stuck what `waitForEmptyQueues` returned during the run
+ * @param stuck what the run found on its way, such as the lines of `waitForEmptyQueues`
  */
 export function checkHandlers(
   committed: Committed,

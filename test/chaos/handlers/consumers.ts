@@ -19,7 +19,7 @@ export async function addConsumers(outbox: TransactionalOutbox, bundle: Bundle, 
   const { handler, table } = await addHandler(stack, bundle, 'Payments')
   outbox.grantWrite(handler)
   outbox.addConsumer(PAYMENTS, { handler, inbox: { table, keys: { partitionKey: 'pk' } }, retry })
-  // The run invokes the sweeper and the keepers itself. On their schedules, a week would take 10,000 invocations.
+  // The run invokes the sweeper, the keepers and the hourly check itself. On their schedules, a week would take 10,000 invocations.
   for (const resource of stack.node.findAll().filter(CfnResource.isCfnResource))
     if (resource.cfnResourceType === 'AWS::Scheduler::Schedule')
       resource.addPropertyOverride('State', 'DISABLED')

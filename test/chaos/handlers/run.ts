@@ -61,8 +61,8 @@ export class HandlerRun {
   readonly #clients: WriterClients
   readonly #operator: Operator
   readonly #load: Load
-  /** One line for each time that the queues did not empty. */
-  readonly #stuck: string[] = []
+  /** One line for each time that the queues did not empty, or that the hourly check objected. */
+  readonly #problems: string[] = []
 
   constructor({ cloud, outputs, provider }: ChaosCloud, options: ChaosOptions, log: Log) {
     this.#cloud = cloud
@@ -125,7 +125,7 @@ export class HandlerRun {
         observations as Record<HandlerName, ConsumerObservations>,
         { charges, events: [...this.#paid.values()] },
         this.#options.events,
-        this.#stuck,
+        this.#problems,
       )
     } finally {
       this.#operator.close()
@@ -182,8 +182,17 @@ export class HandlerRun {
     // An earlier run may have missed old letters that were hidden. The real schedule would give it this next one.
     await this.#cloud.clock.advance(KEEPER_INTERVAL.toMilliseconds())
     await this.#runKeepers(false)
+    await this.#runCheck()
     await this.#cloud.clock.advance(BETWEEN_PERIODS)
     this.#log('Eight days pass')
+  }
+
+  /** This part loses nothing, so any finding of the hourly check would be a false alarm. */
+  async #runCheck(): Promise<void> {
+    const cloud = this.#cloud
+    const [result] = await Promise.all([cloud.invoke(FUNCTIONS.verifier, {}), cloud.clock.advance('3m')])
+    const text = JSON.stringify(result)
+    if (!text.includes('"missing":0,"completed":true')) this.#problems.push(`The hourly check would raise a false alarm: ${text}`)
   }
 
   /** Ends the faults and redrives everything. Events that die again must then outlast the dead-letter queue's 14 days. */
@@ -203,7 +212,7 @@ export class HandlerRun {
       depth: (name) => this.#operator.depth(this.#cloud.physicalId(pathsOf(name).queue)),
       hasPendingRow: () => this.#operator.hasPendingRow(),
     })
-    this.#stuck.push(...left)
+    this.#problems.push(...left)
   }
 
   async #advance(minutes: number): Promise<void> {

@@ -1,5 +1,4 @@
 import type { Verification } from '../../../cli/commands/verify/verification.js'
-import type { RunSummary } from '../../../cli/verifier/run-summary.js'
 import { byConsumer, CONSUMERS, type ConsumerName, type Effect } from '../protocol.js'
 
 /** Event IDs, in the order of their commits. */
@@ -13,8 +12,6 @@ export const CHECK_ALARMS = { missing: 'events-missing', failing: 'verify-failin
 export interface LossesResult {
   committed: number
   traffic: number
-  quietNights: number
-  byAlarm: number
   hours: number
   byHourlyAlarm: number
   slowestMinutes: number
@@ -38,8 +35,6 @@ export class LossChecks implements LossesReport {
   readonly result: LossesResult = {
     committed: 0,
     traffic: 0,
-    quietNights: 0,
-    byAlarm: 0,
     hours: 0,
     byHourlyAlarm: 0,
     slowestMinutes: 0,
@@ -73,22 +68,6 @@ export class LossChecks implements LossesReport {
   ): void {
     this.#count('overlooked', `${when}, verify did not name for ${name}`, without(due, named))
     this.#count('accused', `${when}, verify wrongly named for ${name}`, without(named, lost))
-  }
-
-  /** The check must run once, count exactly the lost deliveries, and raise its alarm only for them. Returns whether it did. */
-  checkedNightly(
-    when: string,
-    lost: number,
-    runs: readonly RunSummary[],
-    ringing: readonly string[],
-  ): boolean {
-    const before = this.problems.length
-    const [run] = runs
-    if (runs.length !== 1 || !run?.completed || run.missing !== lost)
-      this.problems.push(`${when}, ${lost} deliveries were lost, and the check gave ${JSON.stringify(runs)}`)
-    if (ringing.join() !== (lost > 0 ? CHECK_ALARMS.missing : ''))
-      this.problems.push(`${when}, ${ringing.join(' and ') || 'no alarm'} rang`)
-    return this.problems.length === before
   }
 
   /** @param effects a list for each aggregate */

@@ -9,7 +9,7 @@ import type { AddTargets, ChaosStack } from '../stack.js'
 /** `Hold` takes the events of one aggregate type only. */
 export const REMINDED: readonly ConsumerName[] = CONSUMERS.filter((name) => name !== 'Hold')
 
-/** The consumer that a deployment adds on the second night. */
+/** The consumer that a deployment adds in a healthy hour. */
 export const ADDED = 'Added'
 
 /** The second stack. Only `Hold` is in it: a consumer there is not owed the reminders of a writer that goes first. */
@@ -22,15 +22,10 @@ export function locate(name: string): ConsumerPaths {
 const FAST_RETRY: ConsumerRetryProps = { backoffBase: Duration.seconds(30), backoffCap: Duration.minutes(2) }
 const SLOW_RETRY: ConsumerRetryProps = { backoffBase: Duration.minutes(5), backoffCap: Duration.minutes(5) }
 
-/** `verify` reads the rows in another way with an archive, so every other seed has one. */
+/** Every other seed has an archive, whose rows have no TTL. */
 export function lossesStack(seed: number): Omit<ChaosStack, 'bus'> {
   const props = { sweeper: { interval: Duration.minutes(5) }, archive: seed % 2 === 0 }
   return { props, addTargets: addRelease(1) }
-}
-
-/** The hourly check needs an archive. Half of the seeds that have one run it instead of the nights. */
-export function isHourly(seed: number): boolean {
-  return seed % 4 === 0
 }
 
 /** The second release adds the type `Reminder` to the writer and the consumers, and its writer goes live first. */
@@ -53,18 +48,13 @@ export function addRelease(release: 1 | 2, retry: ConsumerRetryProps = FAST_RETR
 }
 
 /** Each invocation takes real time. */
-const RARE_SWEEPS = { interval: Duration.hours(1) }
+export const RARE_SWEEPS: ChaosStack['props'] = { sweeper: { interval: Duration.hours(1) } }
 
-/** Turns the nightly check on. */
-export function nightlyProps(checkAt: number): ChaosStack['props'] {
-  const timeOfDay = new Date(checkAt).toISOString().slice(11, 16)
-  return { verify: { timeOfDay }, sweeper: RARE_SWEEPS }
-}
-
-export const HOURLY_PROPS: ChaosStack['props'] = { verify: { hourly: true }, sweeper: RARE_SWEEPS }
-
-/** The second release with fewer retries and fewer runs of the keepers, so that days pass quickly. */
-export function addNightlyRelease({ hasAdded }: { readonly hasAdded: boolean }): AddTargets {
+/**
+ * The second release with fewer retries and fewer runs of the keepers, so that days pass quickly. Another `build` gives
+ * every function in both stacks a new version.
+ */
+export function addHourlyRelease(build: number, { hasAdded = false } = {}): AddTargets {
   return async (outbox, bundle) => {
     const retry = SLOW_RETRY
     await addRelease(2, retry)(outbox, bundle)
@@ -75,17 +65,10 @@ export function addNightlyRelease({ hasAdded }: { readonly hasAdded: boolean }):
         consumerName: ADDED,
         retry,
       })
-    for (const construct of outbox.node.root.node.findAll())
+    for (const construct of outbox.node.root.node.findAll()) {
+      if (construct instanceof LambdaFunction) construct.addEnvironment('BUILD', String(build))
       if (construct instanceof CfnSchedule && construct.node.path.includes('KeeperSchedule'))
         construct.scheduleExpression = 'rate(1 day)'
-  }
-}
-
-/** The nights' first release. Another `build` gives every function in both stacks a new version. */
-export function addHourlyRelease(build: number): AddTargets {
-  return async (outbox, bundle) => {
-    await addNightlyRelease({ hasAdded: false })(outbox, bundle)
-    for (const construct of outbox.node.root.node.findAll())
-      if (construct instanceof LambdaFunction) construct.addEnvironment('BUILD', String(build))
+    }
   }
 }

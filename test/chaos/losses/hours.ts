@@ -1,14 +1,16 @@
-// A deployment switches from the nightly check to the hourly one, and every hour from then on is judged.
+// Every run of the hourly check is judged, and so are its alarms.
 //
 // Each consumer loses two events in a busy queue. Two runs overlap after the first loss, and the run after the second loss
 // is killed. The alarm must then last through a deployment, the repair of three consumers, and a day's pause of the fourth.
+// In three healthy hours at the end, old events still wait in busy queues, and no alarm may ring.
 
+import { DeleteFunctionConcurrencyCommand, LambdaClient, PutFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import { ConnectionReset, type Interceptor, type LocalCloud } from 'serverless-outbox/local'
 import type { RunSummary } from '../../../cli/verifier/run-summary.js'
 import { HOUR, MINUTE } from '../../../local/cloud/time/clock.js'
-import { CONSUMERS, type ConsumerName } from '../protocol.js'
+import { type Answer, CONSUMERS, type ConsumerName } from '../protocol.js'
 import { FUNCTIONS } from '../stack.js'
-import { addHourlyRelease, HOURLY_PROPS, locate, nightlyProps } from './consumers.js'
+import { ADDED, addHourlyRelease, locate, RARE_SWEEPS } from './consumers.js'
 import { type ExpectedRuns, HourlyChecks } from './hourly-checks.js'
 import { CHECK_MINUTES, collectRuns, readCheckAlarms, readMissing } from './scheduled-check.js'
 import type { LossesSystem } from './system.js'
@@ -19,6 +21,8 @@ const LOSS_MINUTES = 25
 const REPAIRED_LAST: ConsumerName = 'Fifo'
 const PAUSED: readonly ConsumerName[] = [REPAIRED_LAST, 'Hold']
 const PAUSE_HOURS = 24
+
+type HealthySteps = Partial<Record<'begin' | 'during' | 'end', () => Promise<unknown>>>
 
 export class Hours {
   readonly #system: LossesSystem
@@ -38,12 +42,12 @@ export class Hours {
     this.#log = log
     this.#traffic = new Traffic(system)
     this.#checks = new HourlyChecks(system.checks)
-    // By then, the nightly run is too old to keep the hourly check's `verify-failing` quiet.
-    this.#checkAt = (Math.ceil(this.#cloud.clock.now() / HOUR) + 6) * HOUR
+    // By then, the earlier resends no longer keep `verify` from judging by age.
+    this.#checkAt = (Math.ceil(this.#cloud.clock.now() / HOUR) + 2) * HOUR
   }
 
   async run(groups: Groups): Promise<void> {
-    await this.#turnOn()
+    await this.#begin()
     await this.#passTimeTo(LOSS_MINUTES)
     this.#isBusy = true
     await this.#lose('overlapped', groups)
@@ -58,21 +62,62 @@ export class Hours {
     await this.#pauseForDay()
     await this.#repair(REPAIRED_LAST)
     await this.#judgeHour('After the last repair')
+    await this.#runHealthyHour('retries and a backlog', { begin: () => this.#traffic.blockAggregate(CONSUMERS) })
+    let answer: Answer = 'reject'
+    await this.#runHealthyHour('a redrive', {
+      begin: () => this.#traffic.write('rejected', () => answer),
+      during: async () => {
+        await this.#passTimeTo(8)
+        answer = 'fail'
+        await this.#redrive()
+      },
+    })
+    await this.#runHealthyHour('a throttled consumer and a new one', {
+      begin: () => this.#setThrottled(true),
+      during: () => this.#addConsumer(),
+      end: () => this.#setThrottled(false),
+    })
   }
 
-  async #turnOn(): Promise<void> {
-    this.#log('losses, the switch to the hourly check')
-    await this.#system.chaos.deploy(
-      addHourlyRelease(1),
-      undefined,
-      nightlyProps(this.#cloud.clock.now() + 10 * MINUTE),
-    )
-    await this.#passTimeTo(55)
-    this.#checks.judgeAlarms('Before the hourly check', {
-      alarms: await readCheckAlarms(this.#cloud),
-      at: this.#cloud.clock.now(),
-    })
-    await this.#system.chaos.deploy(addHourlyRelease(1), undefined, HOURLY_PROPS)
+  async #runHealthyHour(what: string, { begin, during, end }: HealthySteps): Promise<void> {
+    this.#log(`losses, a healthy hour with ${what}`)
+    // The events begin to wait before this run, and are old at the next one.
+    await this.#passTimeTo(3)
+    await begin?.()
+    this.#isBusy = true
+    await this.#judgeHour(`Before the hour with ${what}`)
+    await during?.()
+    await this.#judgeHour(`In the hour with ${what}`)
+    await end?.()
+    await this.#traffic.stop()
+    this.#isBusy = false
+  }
+
+  async #redrive(): Promise<void> {
+    for (const name of CONSUMERS)
+      await this.#system.runFix('In a healthy hour', `redrive --consumer ${name} --all`, () => this.#traffic.writeNext())
+  }
+
+  async #addConsumer(): Promise<void> {
+    await this.#traffic.writeNext()
+    await this.#system.chaos.deploy(addHourlyRelease(2, { hasAdded: true }), undefined, RARE_SWEEPS)
+    this.#traffic.addConsumer(ADDED)
+    // A new rule or subscriber can miss its first events, which would be a real loss.
+    await this.#cloud.clock.advance('2m')
+  }
+
+  async #setThrottled(isThrottled: boolean): Promise<void> {
+    const lambda = new LambdaClient(this.#cloud.clientConfig)
+    const FunctionName = this.#cloud.physicalId(locate('Standard').handler)
+    await (isThrottled
+      ? lambda.send(new PutFunctionConcurrencyCommand({ FunctionName, ReservedConcurrentExecutions: 0 }))
+      : lambda.send(new DeleteFunctionConcurrencyCommand({ FunctionName }))
+    ).finally(() => lambda.destroy())
+  }
+
+  async #begin(): Promise<void> {
+    await this.#system.chaos.deploy(addHourlyRelease(1), undefined, RARE_SWEEPS)
+    await this.#passTimeTo(50)
     collectRuns(this.#cloud, this.#runs)
     await this.#judgeHour('In the first hour')
   }
@@ -120,7 +165,7 @@ export class Hours {
       async ({ logicalId }) => {
         if (logicalId === handler) await this.#judgeHour('During the deployment')
       },
-      HOURLY_PROPS,
+      RARE_SWEEPS,
     )
   }
 

@@ -9,9 +9,8 @@ import type { ChaosOptions } from '../options.js'
 import { type Answer, byConsumer, CONSUMERS, type ConsumerName } from '../protocol.js'
 import { type ChaosCloud, FUNCTIONS } from '../stack.js'
 import { type Deliveries, LossChecks, type LossesReport, NOTHING } from './checks.js'
-import { addRelease, isHourly, locate, REMINDED } from './consumers.js'
+import { addRelease, locate, REMINDED } from './consumers.js'
 import { Hours } from './hours.js'
-import { Nights } from './nights.js'
 import { LossesSystem } from './system.js'
 
 /** Three under healthy load, one while `verify` looks at that, and two for each of the three losses. */
@@ -29,7 +28,6 @@ export class LossesRun {
   readonly #chaos: ChaosCloud
   readonly #cloud: LocalCloud
   readonly #events: number
-  readonly #isHourly: boolean
   readonly #log: Log
   readonly #random: () => number
   readonly #load: Load
@@ -41,7 +39,6 @@ export class LossesRun {
     this.#chaos = chaos
     this.#cloud = chaos.cloud
     this.#events = events
-    this.#isHourly = isHourly(seed)
     this.#log = log
     this.#random = seededRandom(seed)
     this.#load = new Load(seed, events)
@@ -67,10 +64,9 @@ export class LossesRun {
       await this.#repair('After the writer went first', await this.#deployWriterFirst())
       const { complete } = await this.#system.verify('After the repairs', NOTHING)
       if (!complete) this.#checks.problems.push('After the repairs, verify was not complete')
-      // The nights and hours have a timetable, and cannot wait for a sweep to mark a row.
+      // The hours have a timetable, and cannot wait for a sweep to mark a row.
       endDuplicates()
-      const Ending = this.#isHourly ? Hours : Nights
-      await new Ending(this.#system, this.#log).run([some, others])
+      await new Hours(this.#system, this.#log).run([some, others])
       await this.#checkTheEnd()
     } finally {
       this.#system.close()

@@ -45,7 +45,7 @@ function synth(folder: string, release: Release): string {
     stream: StreamViewType.NEW_AND_OLD_IMAGES,
   })
   const outbox = release.hasOutbox
-    ? new TransactionalOutbox(stack, 'Outbox', { source: 'shop', eventBus, monitoring: false })
+    ? new TransactionalOutbox(stack, 'Outbox', { verify: false, source: 'shop', eventBus, monitoring: false })
     : undefined
   const add = (id: string, code: Code, mayPublish = true) => {
     const fn = addFunction(stack, id, folder, Duration.minutes(1))

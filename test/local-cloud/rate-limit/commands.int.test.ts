@@ -20,7 +20,7 @@ const { cloud, clients, provider, publish, untilSent, countLeft } = await setUp(
   limit: { events: 1, per: Duration.seconds(10) },
   timeout: Duration.minutes(1),
   consumers: { News: { giveUpAfter: Duration.minutes(15) } },
-  outbox: { archive: true, monitoring: {}, verify: { hourly: true } },
+  outbox: { archive: true, monitoring: {}, verify: true },
 })
 const watch = new ConsoleWatch(cloud, clients, () => undefined)
 afterAll(() => watch.stop())

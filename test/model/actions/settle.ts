@@ -84,7 +84,8 @@ function mark(model: Model, state: State, worker: number, row: number, emit: Emi
   const before = at(state, model.layout.row(row) + ROW.status)
   const isArchived = at(next, GLOBAL.archive) === 1
   const values = { newOwner: OWNER.archive, newDue: model.freshFence(next, row) }
-  const name = isArchived ? 'publishForArchive' : TRANSITION_FOR[STAGE.accepted]
+  const unarchived = model.config.verifier ? 'publishForVerify' : TRANSITION_FOR[STAGE.accepted]
+  const name = isArchived ? 'publishForArchive' : unarchived
   const succeeded = model.write(next, row, name, values, { worker, isMark: true })
   // Without a TTL the row is never deleted, which keeps the run small.
   if (!model.config.ttl) next[model.layout.row(row) + ROW.ttl] = 0

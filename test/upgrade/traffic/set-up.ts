@@ -13,6 +13,7 @@ import * as constructs from 'serverless-outbox/cdk'
 import { expect, onTestFinished, vi } from 'vitest'
 import { run } from '../../../cli/commands/run.js'
 import { signIn } from '../../../cli/test/commands/set-up.js'
+import { OWNER_INDEX } from '../../../lib/store/layout.js'
 import { systemClock } from '../../../lib/util/clock.js'
 import { startEnforcedCloud } from '../../../local/test/support/enforced-cloud.js'
 import { FakeProvider } from '../../patterns/fake-provider.js'
@@ -188,6 +189,9 @@ export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false
         ExpressionAttributeValues: { ':pk': 'PAYMENT' },
       })
       return Object.fromEntries(Items.map(({ sk, chargeIds }) => [sk, chargeIds]))
+    },
+    async countIndexed(): Promise<number | undefined> {
+      return (await documents.scan({ TableName: cloud.physicalId('Shop/Outbox/Table'), IndexName: OWNER_INDEX })).Count
     },
     /** How many events the writer has counted in its own item. */
     async countedEvents(): Promise<unknown> {

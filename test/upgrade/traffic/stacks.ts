@@ -31,6 +31,14 @@ export const STACKS: readonly UpgradedStack[] = [
       archive: true,
       keepArchiveFor: Duration.days(365),
     }),
+    upgraded: (topic) => ({
+      source,
+      monitoring: { topic },
+      tableProps: { deletionProtection: true },
+      retention: Duration.days(14),
+      archive: true,
+      keepArchiveFor: Duration.days(365),
+    }),
   },
   {
     name: "a stack that has kept an earlier release's defaults",

@@ -3,6 +3,7 @@
 
 import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
+import { runVerifier } from '../../../cli/test/verifier/run.js'
 import { CONSUMERS, type Request } from './definitions.js'
 import { type ReleasedApp, released, setUpReleasedApp, today, type Version } from './set-up.js'
 import { type PropsOf, STACKS } from './stacks.js'
@@ -104,6 +105,12 @@ async function expectHarmlessReplay(app: ReleasedApp, hasArchive: boolean, round
   await expectEachEffectOnce(app, `after the replay that follows the ${round}`)
 }
 
+/** The upgrade has brought the hourly check, which must account for the events of both versions. */
+async function expectQuietCheck({ cloud, countIndexed }: ReleasedApp): Promise<void> {
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
+  expect(await countIndexed()).toBeGreaterThan(0)
+}
+
 it.each(STACKS)(
   '$name is upgraded and rolled back under traffic, and every effect happens once',
   async (stack) => {
@@ -124,6 +131,8 @@ it.each(STACKS)(
       await app.command('doctor')
       await expectEachEffectOnce(app, `after the ${round}`)
       await expectHarmlessReplay(app, hasArchive, round)
+      if (version === today) await expectQuietCheck(app)
+      else if (!hasArchive) expect(await app.countIndexed(), 'rows in the index after the rollback').toBe(0)
     }
   },
 )

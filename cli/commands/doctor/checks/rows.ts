@@ -1,7 +1,7 @@
 import type { ReplicaStatus } from '@aws-sdk/client-dynamodb'
 import { findStrays, measureWaits } from '../../../../lib/store/backlog.js'
 import { OWNER } from '../../../../lib/store/layout.js'
-import { regionIn, rowIdentity } from '../../../../lib/store/row.js'
+import { isExpiring, regionIn, rowIdentity } from '../../../../lib/store/row.js'
 import { inlineCommand } from '../../printed-command.js'
 import { monitoredName } from '../../shared/aws/find-outbox.js'
 import { queueAttributes } from '../../shared/aws/queues.js'
@@ -24,7 +24,9 @@ export const foreignRegions: Check = {
   run: async ({ sample, table, region }) => {
     const { entries, lookedAt, isComplete } = await sample()
     const { Replicas = [] } = await table()
-    const byRegion = Map.groupBy(entries, ({ shard }) => regionIn(shard) ?? region)
+    // A published row that has its TTL waits for no Region.
+    const waiting = entries.filter(({ due }) => !isExpiring(due))
+    const byRegion = Map.groupBy(waiting, ({ shard }) => regionIn(shard) ?? region)
     const alive = new Set(
       Replicas.filter(({ ReplicaStatus: status = 'ACTIVE' }) => ALIVE.has(status)).map(
         ({ RegionName }) => RegionName,

@@ -84,8 +84,6 @@ describe('letting days pass', () => {
       )
       .toBe(true)
     expect(await row('Deadline/loan').innerText()).toContain(`for ${dateOf(due)}`)
-    // This app has no scheduled verify.
-    expect(await page.locator('header').innerText()).not.toContain('verify')
   })
 
   it('skips until an event has been sent, although the sweeper runs only every 15 minutes', async () => {

@@ -351,15 +351,6 @@ it('sends a request that the app did not declare', async () => {
   await newest().getByText(`Order/${orderId}`).waitFor()
 })
 
-it('says that scheduled verify is off once a day was skipped, also after a reload', async () => {
-  const note = page.getByText('Scheduled verify is off from the first skip on')
-  expect(await note.count()).toBe(0)
-  await advance('1 day')
-  await page.reload()
-  await note.waitFor()
-  await page.getByText('Invoke a function').click()
-})
-
 it('passes the accessibility checks of axe in light and dark mode, with an event open', async () => {
   await search(await newest().locator('.aggregate').innerText())
   await history().locator('article').first().waitFor()
