@@ -54,3 +54,6 @@ export const OUTBOX_MARK: RegExp = new RegExp(`^(.*)${PART.relayFailureQueue}${H
 export const CONSUMER_MARK: RegExp = new RegExp(
   `^(.*)(?:${PART.undeliveredQueue}|${PART.undeliveredFifoQueue})${HASH}`,
 )
+
+/** The logical IDs of the policies that a stack gives the scheduled check begin with this. */
+export const VERIFIER_GRANT_ID = 'VerifierGrant'

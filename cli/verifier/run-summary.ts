@@ -25,27 +25,25 @@ export interface Run {
   readonly notes: readonly string[]
 }
 
-export function summarizeRun(findings: Pick<Findings, 'verification' | 'uncheckedInApp'>): RunSummary {
-  const { events, missing, consumers } = findings.verification
-  const taken = consumers.flatMap(({ name, unknown }) =>
-    unknown.filter(({ code }) => code === 'otherReader').map((group) => ({ name, events: group.events })),
-  )
-  const unchecked = [...new Set([...listUnread(findings), ...taken.map(({ name }) => name)])].sort()
-  return {
-    events,
-    missing: taken.reduce((sum, group) => sum + group.events, missing),
-    completed: unchecked.length === 0,
-    unchecked,
-  }
+export function countMissing({
+  verification: { missing, consumers },
+}: Pick<Findings, 'verification'>): number {
+  return consumers
+    .flatMap(({ unknown }) => unknown.filter(({ code }) => code === 'otherReader'))
+    .reduce((sum, { events }) => sum + events, missing)
 }
 
-/** The role may not read other apps' consumers, so errors about them count only if the run checked no consumer at all. */
-export function listUnread({
-  verification: { consumers },
-  uncheckedInApp,
-}: Pick<Findings, 'verification' | 'uncheckedInApp'>): string[] {
-  const hasCheckedAny = consumers.some(({ error }) => error === null)
-  return [...new Set([...uncheckedInApp, ...(hasCheckedAny ? [] : consumers.map(({ name }) => name))])].sort()
+/**
+ * The role may not read other apps' consumers, so errors about them count only if the run checked no consumer at all.
+ *
+ * @param isWaiting whether a stack of the app has yet to grant the rights, which explains why none was checked
+ */
+export function listUnread(
+  { verification: { consumers }, uncheckedInApp }: Pick<Findings, 'verification' | 'uncheckedInApp'>,
+  isWaiting: boolean,
+): string[] {
+  const isExcused = isWaiting || consumers.some(({ error }) => error === null)
+  return [...new Set([...uncheckedInApp, ...(isExcused ? [] : consumers.map(({ name }) => name))])].sort()
 }
 
 export function emitMetrics(telemetry: TelemetrySink, { missing, completed }: RunSummary): void {

@@ -1,4 +1,5 @@
-// Reads what an hourly run has to check: the checkpoint's open events, and then the events after the checkpoint.
+// Reads what an hourly run has to check: the checkpoint's open events, the new events, and then those that an earlier run
+// has left unsettled.
 //
 // The index returns a range's rows in no order, so a range counts only once all of it is read. This file therefore reads
 // one short slice of time after another. When the run's time is up, the checkpoint can move to the end of the last whole
@@ -16,8 +17,10 @@ import {
 } from '../commands/shared/rows/published-rows.js'
 import { expiredSpans, isAllIndexed, type Span } from '../commands/shared/rows/retention-periods.js'
 import { isoTime } from '../commands/text.js'
+import { readRollbacks } from '../commands/verify/new-types.js'
 import type { OpenEvent } from './checkpoint.js'
 import { identify } from './open-events.js'
+import type { SeenTypes } from './seen-types.js'
 
 const FIRST_SLICE_MS = 60_000
 /** Each slice costs a query for each shard, so the slices grow until they have this many events. */
@@ -27,26 +30,34 @@ const SLICE_GROWTH = 8
 const LONGEST_SLICE_MS = 3_600_000
 /** A scan cannot be continued by the next run, so it must be sure to end in time. */
 const MAX_SCANNED = { items: 500_000, bytes: 1e9, secondsOfCapacity: 120 } as const
+/** The rest of the function's 15 minutes is for waiting for the consumers, and for saving. */
+const READING_MS = 12 * 60_000
+/** Rows are read again during a backlog, and judging its open events takes longer. */
+const REREADING_MS = 10 * 60_000
 
 type Pages = AsyncGenerator<readonly PublishedEvent[]>
 
 /** Times are milliseconds since the epoch. */
 interface Plan {
   readonly open: readonly OpenEvent[]
+  /** The rows from here to `newSince` are read again, if there is time. */
   readonly since: number
+  readonly newSince: number
   readonly until: number
-  /** When to stop reading. */
-  readonly deadline: number
+  /** When a release began. A slice ends there, so that `types` has all earlier rows before it is asked about a later one. */
+  readonly releases: readonly number[]
+  readonly types: SeenTypes
+  readonly startedAt: number
   readonly clock: Clock
 }
 
-interface RowsRead {
-  /** The rows that were published before this time have been read. */
-  readUntil: number
+interface RowsRead extends Record<'readUntil' | 'rereadUntil', number> {
   /** Whether rows may have left the table before any run had read them. */
   hasExpired: boolean
-  /** The time that was passed over, because only a long scan could find its rows. */
+  /** The time of which only the rows in the index were read, because the others would take a long scan. */
   unscanned?: Span
+  /** Whether the functions that run now keep published rows out of the index. */
+  isIndexOff: boolean
   /** The open events that still have a row. The others were erased or archived. */
   readonly reread: Set<string>
 }
@@ -54,12 +65,18 @@ interface RowsRead {
 export class UnsettledRows {
   /** It grows while the pages are read. */
   readonly gaps: string[] = []
-  readonly #plan: Plan
+  readonly plan: Plan
   readonly #read: RowsRead
 
   constructor(plan: Plan) {
-    this.#plan = plan
-    this.#read = { readUntil: plan.since, hasExpired: false, reread: new Set() }
+    this.plan = plan
+    this.#read = {
+      readUntil: plan.newSince,
+      rereadUntil: plan.since,
+      hasExpired: false,
+      isIndexOff: false,
+      reread: new Set(),
+    }
   }
 
   /** Call it after the last page. */
@@ -69,51 +86,73 @@ export class UnsettledRows {
 
   /** @throws CliError, the SDK's error */
   async *pages(deployment: Deployment): Pages {
-    const { open, until, clock } = this.#plan
+    const { open, newSince, until, startedAt, clock } = this.plan
     const keys = open.map((event) => rowKey(event, deployment.outbox.keys))
     const rows = await publishedRows(deployment, { since: 0, until: clock.now(), clock })
     for await (const page of rows.pagesOf([keys])) {
       for (const event of page) this.#read.reread.add(identify(event))
       yield page
     }
-    // A checkpoint that was held back has missing events after its end.
-    for await (const page of this.#readSlices(deployment))
-      yield page.filter((event) => !this.#read.reread.has(identify(event)))
-    if (this.#read.readUntil < until)
+    yield* this.#readSlices(deployment, 'readUntil', until, startedAt + READING_MS)
+    yield* this.#readSlices(deployment, 'rereadUntil', newSince, startedAt + REREADING_MS)
+    const { readUntil, rereadUntil } = this.#read
+    if (readUntil < until)
       this.gaps.push(
-        `Events published since ${isoTime(this.#read.readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, see docs/nightly-check.md#cost-and-size.`,
+        `Events published since ${isoTime(readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, raise \`verify.memorySize\`: see docs/nightly-check.md#cost-and-size.`,
+      )
+    if (rereadUntil < newSince)
+      this.gaps.push(
+        `Events published from ${isoTime(rereadUntil)} to ${isoTime(newSince)}: this run had no time to check them again, and the next one continues there.`,
       )
   }
 
-  async *#readSlices(deployment: Deployment): Pages {
-    const { since, until, deadline, clock } = this.#plan
+  /** Moves the cursor up to `until`. */
+  async *#readSlices(
+    deployment: Deployment,
+    cursor: 'readUntil' | 'rereadUntil',
+    until: number,
+    deadline: number,
+  ): Pages {
+    const { releases, types, clock } = this.plan
+    const read = this.#read
     const periods = await readRetentionPeriods(deployment, clock.now())
+    const rollbacks = await readRollbacks(deployment, clock.now())
     // No retention is known for the time before the outbox existed, so each slice of it would read the whole index.
     const createdAt = Math.min(...periods.map(({ from }) => from))
-    this.#read.readUntil = Math.max(since, createdAt)
+    read[cursor] = Math.max(read[cursor], Math.min(createdAt, until))
     const unindexedUntil = Math.max(...periods.filter(({ isIndexed }) => !isIndexed).map(({ to }) => to))
-    for (let length = FIRST_SLICE_MS; this.#read.readUntil < until;) {
-      const from = this.#read.readUntil
+    read.isIndexOff = unindexedUntil === Number.POSITIVE_INFINITY
+    for (let length = FIRST_SLICE_MS; read[cursor] < until;) {
+      const from = read[cursor]
+      const isIndexed = isAllIndexed(periods, from, clock.now())
+      const mayScan = !isIndexed && (await isSmallTable(deployment))
+      const ends = [until, ...releases.filter((at) => at > from)]
+      if (!isIndexed) ends.push(unindexedUntil + 1)
       // A scan costs the same for any range.
-      const needsScan = !isAllIndexed(periods, from, clock.now())
-      // After days without a run, the empty hours would cost a query for each shard too.
-      const isBehind = !needsScan && until - from > 2 * LONGEST_SLICE_MS
-      const start = isBehind ? await findQuietUntil(deployment, periods, { from, to: until }) : from
-      const to = Math.min(until, needsScan ? unindexedUntil + 1 : start + length) - 1
-      if (needsScan && !(await isSmallTable(deployment))) {
-        this.#read.unscanned = { from, to }
-        this.#read.readUntil = to + 1
-        continue
+      if (!mayScan) {
+        // After days without a run, the empty hours would cost a query for each shard too.
+        const isBehind = until - from > 2 * LONGEST_SLICE_MS
+        ends.push((isBehind ? await findQuietUntil(deployment, periods, { from, to: until }) : from) + length)
       }
-      const rows = await publishedRows(deployment, { since: from, until: to, clock })
+      const to = Math.min(...ends) - 1
+      if (!isIndexed && !mayScan) {
+        read.unscanned = {
+          from: Math.min(from, read.unscanned?.from ?? from),
+          to: Math.max(to, read.unscanned?.to ?? to),
+        }
+        types.passOver(to + 1)
+      }
+      const rows = await publishedRows(deployment, { since: from, until: to, clock, mayScan })
       let events = 0
       for await (const page of rows.pages()) {
         if (clock.now() > deadline) return
         events += page.length
-        yield page
+        types.rows.addPage(page, rollbacks)
+        // A checkpoint that was held back has missing events after its end.
+        yield page.filter((event) => !read.reread.has(identify(event)))
       }
-      this.#read.readUntil = to + 1
-      this.#read.hasExpired ||= expiredSpans(periods, { from, to }, clock.now()).length > 0
+      read[cursor] = to + 1
+      read.hasExpired ||= expiredSpans(periods, { from, to }, clock.now()).length > 0
       this.gaps.push(...rows.gaps.filter((gap) => !this.gaps.includes(gap)))
       if (events < SLICE_EVENTS) length = Math.min(length * SLICE_GROWTH, LONGEST_SLICE_MS)
     }

@@ -145,8 +145,8 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: 'holding the checkpoint for a consumer that could not be read',
     file: 'cli/verifier/next-checkpoint.ts',
-    text: 'progress.hasUnreadConsumer ?',
-    instead: 'false ?',
+    text: 'hasUnreadConsumer ? since',
+    instead: 'false ? since',
     killedBy: 'cli/test/verifier/next-checkpoint.unit.test.ts',
   },
   {

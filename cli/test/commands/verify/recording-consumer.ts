@@ -1,7 +1,13 @@
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, UpdateCommand } from '@aws-sdk/lib-dynamodb'
 import type { Context, SQSEvent } from 'aws-lambda'
-import { type ConsumedEvent, createConsumer, PermanentError, type Transaction } from 'serverless-outbox'
+import {
+  type ConsumedEvent,
+  createConsumer,
+  PermanentError,
+  RetryLaterError,
+  type Transaction,
+} from 'serverless-outbox'
 import { type Data, type Declared, definitionOf } from './definitions.js'
 
 const declared: Declared = JSON.parse(process.env['DECLARED'] ?? '')
@@ -19,15 +25,21 @@ function effectOf({ aggregateId, aggregateVersion = 0 }: Event) {
   }
 }
 
+function failIfDown({ data: { failsUntil = 0, retryLaterFrom = failsUntil } }: Event): void {
+  if (Date.now() >= failsUntil) return
+  throw Date.now() < retryLaterFrom ? new Error('down') : new RetryLaterError('Busy', { seconds: 7_200 })
+}
+
 function inTransaction(event: Event, tx: Transaction): void {
   if (event.data.isBad || Date.now() < (event.data.isBadUntil ?? 0)) throw new PermanentError('Rejected')
-  if (Date.now() < (event.data.failsUntil ?? 0)) throw new Error('down')
+  failIfDown(event)
   tx.update(effectOf(event))
 }
 
 const outside = (event: Event) => documents.send(new UpdateCommand(effectOf(event)))
 
 async function callProvider(event: Event): Promise<void> {
+  failIfDown(event)
   await outside(event)
   if (Date.now() < (event.data.losesAnswerUntil ?? 0)) throw new Error('no answer')
 }

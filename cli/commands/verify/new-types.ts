@@ -1,0 +1,88 @@
+// Tells a new event type from one that already flows. A consumer is owed a new type from its first row, even if the
+// writer went live first. Until a consumer has subscribed to a type that already flows, other code may handle it.
+//
+// Only the rows can tell the two apart. The hourly check sees every row, and keeps each type's first one in its checkpoint.
+
+import { readSeenTypes } from '../../verifier/checkpoint.js'
+import { goOnIfDenied } from '../denied-reads.js'
+import type { MatchedEvent } from '../shared/aws/pattern-match.js'
+import { type Deployment, once } from '../shared/deployment/deployment.js'
+import { isRolledBack } from '../shared/deployment/stack-history.js'
+import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
+import type { Span } from '../shared/rows/retention-periods.js'
+import type { VerifyContext } from './options.js'
+
+/** Without the hourly check, a type is new if it has no row in at least this time before the release. */
+const LOOK_BACK_MS = 86_400_000
+
+/** Whether no event of this source and type was published before the release began. */
+export type IsNewType = (event: MatchedEvent, releasedAt: number) => Promise<boolean>
+
+/** Times are milliseconds since the epoch. */
+export type FirstRow = readonly [source: string, type: string, publishedAt: number]
+
+export class FirstRows {
+  readonly #rows: Map<string, FirstRow> = new Map()
+
+  constructor(known: readonly FirstRow[] = []) {
+    for (const row of known) this.#add(row)
+  }
+
+  /** @param rollbacks a row of those times does not count, because its writer may have been live only until the rollback */
+  addPage(page: readonly PublishedEvent[], rollbacks: readonly Span[]): void {
+    for (const { source, eventType, publishedAt } of page)
+      if (!rollbacks.some(({ from, to }) => from <= publishedAt && publishedAt <= to))
+        this.#add([source, eventType, publishedAt])
+  }
+
+  hasRowBefore({ source = '', type = '' }: MatchedEvent, time: number): boolean {
+    return (this.#rows.get(`${source}\n${type}`)?.[2] ?? time) < time
+  }
+
+  list(): FirstRow[] {
+    return [...this.#rows.values()]
+  }
+
+  #add(row: FirstRow): void {
+    const [source, type, publishedAt] = row
+    if (!this.hasRowBefore({ source, type }, publishedAt)) this.#rows.set(`${source}\n${type}`, row)
+  }
+}
+
+/** The deployments of the outbox's stack that have failed. @throws the SDK's error */
+export async function readRollbacks({ outbox, history }: Deployment, now: number): Promise<Span[]> {
+  const { deployments } = await history(outbox.stack ?? '', { now })
+  return deployments
+    .filter(isRolledBack)
+    .map(({ startedAt, endedAt = now }) => ({ from: startedAt, to: endedAt }))
+}
+
+/**
+ * For the command. It goes by the checkpoint, so that it finds what the alarm has found, and reads the rows that the
+ * checkpoint does not cover. It reads nothing until it is asked.
+ *
+ * @param since the start of the command's range
+ */
+export function searchForNewTypes(context: VerifyContext, deployment: Deployment, since: number): IsNewType {
+  const readSeen = once(() => readSeenTypes(context).catch(goOnIfDenied))
+
+  /** Each step reads one more page of the rows before the release. */
+  async function* search(releasedAt: number, firstRows: FirstRows, from: number): AsyncGenerator<void> {
+    if (from >= releasedAt) return
+    const rows = await publishedRows(deployment, { since: from, until: releasedAt - 1, clock: context.clock })
+    const rollbacks = await readRollbacks(deployment, context.clock.now())
+    for await (const page of rows.pages()) yield firstRows.addPage(page, rollbacks)
+  }
+
+  const searches = new Map<number, { firstRows: FirstRows; steps: AsyncGenerator<void> }>()
+  return async (event, releasedAt) => {
+    const seen = await readSeen()
+    const { firstRows, steps } = searches.getOrInsertComputed(releasedAt, () => {
+      const known = new FirstRows(seen?.firstRows)
+      const from = seen && seen.since < releasedAt ? seen.until : Math.min(since, releasedAt - LOOK_BACK_MS)
+      return { firstRows: known, steps: search(releasedAt, known, from) }
+    })
+    while (!firstRows.hasRowBefore(event, releasedAt)) if ((await steps.next()).done) break
+    return !firstRows.hasRowBefore(event, releasedAt)
+  }
+}

@@ -1,0 +1,58 @@
+// Remembers when each event type was first published, so that a run can tell a new type from one that already flows
+// (`commands/verify/new-types.ts`). This file reads nothing.
+
+import type { MatchedEvent } from '../commands/shared/aws/pattern-match.js'
+import { type Subscription, wantsNow } from '../commands/shared/deployment/expected-delivery.js'
+import { FirstRows } from '../commands/verify/new-types.js'
+import { type Checkpoint, MAX_TYPES_CHARACTERS } from './checkpoint.js'
+
+type Stored = NonNullable<Checkpoint['types']>
+
+/** No type counts as new any more, because one that is not stored may have flowed for years. */
+const TOO_MANY: Stored = { since: Number.MAX_SAFE_INTEGER, firstRows: [] }
+
+/** Times are milliseconds since the epoch. */
+export class SeenTypes {
+  readonly rows: FirstRows
+  #since: number
+
+  /** @param start where the run begins to read new rows */
+  constructor(stored: Stored | undefined, start: number) {
+    this.rows = new FirstRows(stored?.firstRows)
+    this.#since = stored?.since ?? start
+  }
+
+  /** Notes that some rows before this time were not read. */
+  passOver(until: number): void {
+    this.#since = Math.max(this.#since, until)
+  }
+
+  /** The rows before the release must have been added. If none of that time was read, any type may have flowed. */
+  isNew(event: MatchedEvent, releasedAt: number): boolean {
+    return this.#since < releasedAt && !this.rows.hasRowBefore(event, releasedAt)
+  }
+
+  /**
+   * A run between the deployments of a writer and its consumer settles the new type's events as unwanted. This returns
+   * when the first such event was published, or Infinity.
+   *
+   * @param lastReadAt when a run last read the consumers' deployments
+   */
+  findFirstOwed(subscriptions: readonly Subscription[], lastReadAt: number): number {
+    let first = Number.POSITIVE_INFINITY
+    for (const subscription of subscriptions)
+      for (const { releasedAt, settledAt = 0 } of subscription.periods) {
+        if (releasedAt === undefined || settledAt < lastReadAt) continue
+        for (const [source, type, publishedAt] of this.rows.list())
+          if (this.isNew({ source, type }, releasedAt) && wantsNow(subscription, { source, type }) !== 'no')
+            first = Math.min(first, publishedAt)
+      }
+    return first
+  }
+
+  toStored(): Stored {
+    const firstRows = this.rows.list()
+    const fits = JSON.stringify(firstRows).length <= MAX_TYPES_CHARACTERS
+    return fits ? { since: this.#since, firstRows } : TOO_MANY
+  }
+}
