@@ -149,6 +149,7 @@ describe("the relay's environment", () => {
       backoffBaseSeconds: 60,
       backoffCapSeconds: 900,
       archiveBucket: undefined,
+      hasVerifier: false,
       metricsByEventType: [],
     })
   })
@@ -175,7 +176,7 @@ describe("the relay's environment", () => {
 
   it('has exactly the variables that the relay reads, if every optional prop is set', () => {
     const environment = variables(
-      setUpOutboxStack({ archive: true, metricsByEventType: ['OrderPaid'] }).template(),
+      setUpOutboxStack({ archive: true, verify: true, metricsByEventType: ['OrderPaid'] }).template(),
       'OutboxRelay',
     )
     expect(Object.keys(environment).toSorted()).toEqual(

@@ -78,7 +78,8 @@ it("TTL keeps an item with `expiresAt`, and deletes one with `obExpiresAt` and a
   )
   expect(await items()).toHaveLength(3)
   await cloud.clock.skip('4d')
-  expect(await items()).toMatchObject([{ pk: 'MEMBERSHIP' }])
+  const left = (await items()).filter(({ outboxItem }) => outboxItem !== 'checkpoint')
+  expect(left).toMatchObject([{ pk: 'MEMBERSHIP' }])
 })
 
 it('a release that adds an event type loses no event, whichever step of it an order follows', async () => {

@@ -162,6 +162,5 @@ it('finds the loss of a consumer whose rule was deleted', async () => {
   await events.send(new RemoveTargetsCommand({ EventBusName, Rule: Name, Ids: ['Target0'] }))
   await events.send(new DeleteRuleCommand({ EventBusName, Name }))
   await publish(order('Sent', 'b', 1))
-  const r = await runVerifier(cloud); console.log(cloud.logLines(VERIFIER).slice(-45).join('\n'))
-  expect(r).toMatchObject({ missing: 1, completed: true })
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
 })

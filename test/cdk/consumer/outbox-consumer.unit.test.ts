@@ -17,12 +17,13 @@ interface ShopSetup {
   readonly outbox: TransactionalOutbox
 }
 
-function setUpShop(eventBus?: (stack: Stack) => EventBus): ShopSetup {
+function setUpShop(eventBus?: (stack: Stack) => EventBus, verify?: boolean): ShopSetup {
   const app = new App()
   const stack = new Stack(app, 'Shop')
   const props = {
     source: 'orders',
     monitoring: {},
+    verify,
     ...(eventBus === undefined ? {} : { eventBus: eventBus(stack) }),
   }
   return { app, shop: stack, outbox: new TransactionalOutbox(stack, 'Outbox', props) }
@@ -34,9 +35,14 @@ const busOf = (stack: Stack): unknown =>
 const json = (stack: Stack): string => JSON.stringify(Template.fromStack(stack).toJSON())
 
 describe('a consumer in another stack', () => {
-  it("does not depend on the outbox's stack if it imports the bus by name", () => {
+  // The scheduled check's role must exist before the consumer's stack gives it a policy.
+  it.each([
+    [false, []],
+    [undefined, ['Shop']],
+  ])('needs no export if it imports the bus by name, and with `verify` %s comes after %j', (verify, earlier) => {
     const { app, shop: producer } = setUpShop(
       (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }),
+      verify,
     )
     const consumer = consumerInOtherStack(app, definition, (stack) => ({
       eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
@@ -47,7 +53,7 @@ describe('a consumer in another stack', () => {
     expect(busOf(consumer)).toBe('company')
     expect(json(consumer)).not.toContain('Fn::ImportValue')
     expect(Template.fromStack(producer).toJSON()).not.toHaveProperty('Outputs')
-    expect(consumer.dependencies).toEqual([])
+    expect(consumer.dependencies.map(({ stackName }) => stackName)).toEqual(earlier)
   })
 
   it.each<[string, ((stack: Stack) => EventBus) | undefined]>([

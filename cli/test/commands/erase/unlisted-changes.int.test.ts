@@ -15,7 +15,7 @@ import { addFunction, defineRepeatable, signIn } from '../set-up.js'
 import { skipWaits } from '../skip-waits.js'
 import { useShortPolls } from './short-polls.js'
 
-const props = { source: 'shop', monitoring: false } as const
+const props = { source: 'shop', monitoring: false, verify: false } as const
 
 function addConsumers(shop: Stack, { eventBus }: TransactionalOutbox, isFifo = false): void {
   const add = (stack: Stack, name: string, source: string, type: string) => {
