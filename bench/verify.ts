@@ -85,7 +85,12 @@ export async function verify({ log, isTiny }: BenchRun): Promise<readonly Figure
 function synth(outdir: string): { assembly: string; outboxName: string } {
   const app = new App({ outdir })
   const stack = new Stack(app, 'Shop')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: SOURCE, archive: true, monitoring: {}, verify: false })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: SOURCE,
+    archive: true,
+    monitoring: {},
+    verify: false,
+  })
   const code = Code.fromInline('exports.handler = async () => {}')
   const handler = new LambdaFunction(stack, 'Handler', {
     runtime: Runtime.NODEJS_26_X,

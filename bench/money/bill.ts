@@ -94,7 +94,9 @@ export function monthlyBill({ eventsPerSecond, event, idleHour, template, metric
     'schedules and S3':
       scheduledRuns * PRICE.scheduledRun +
       month(({ bucketRequests }) => bucketRequests) * PRICE.bucketRequest,
-    metrics: sum(Object.values(metrics)) * PRICE.metricMonth + month(({ metricReads }) => metricReads) * PRICE.metricRead,
+    metrics:
+      sum(Object.values(metrics)) * PRICE.metricMonth +
+      month(({ metricReads }) => metricReads) * PRICE.metricRead,
     alarms: template.alarmMetrics * PRICE.alarmMetricMonth,
   }
 }

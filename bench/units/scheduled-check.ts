@@ -36,7 +36,10 @@ export function countIdleRun(cloud: LocalCloud): Promise<UsageByRole> {
 }
 
 /** Returns a function that adds the check's reads to one event's usage. The inbox's record counts for its consumer. */
-export async function countReads(cloud: LocalCloud, events: number): Promise<(event: UsageByRole) => UsageByRole> {
+export async function countReads(
+  cloud: LocalCloud,
+  events: number,
+): Promise<(event: UsageByRole) => UsageByRole> {
   await cloud.clock.advance('6m')
   const firstCall = cloud.calls().length
   await runCheck(cloud)
@@ -60,12 +63,18 @@ export async function countLargeIndex(cloud: LocalCloud): Promise<UsageByRole> {
   const rows = Array.from({ length: LARGE_INDEX }, (_, row) => ({
     pk: { S: `OUTBOX#Order#${uuid(row)}` },
     sk: { S: uuid(row) },
-    [ATTRIBUTE.shard]: { S: shardKey(OWNER.archive, cloud.region, SHARD_NAMES[row % SHARD_NAMES.length] ?? '') },
+    [ATTRIBUTE.shard]: {
+      S: shardKey(OWNER.archive, cloud.region, SHARD_NAMES[row % SHARD_NAMES.length] ?? ''),
+    },
     [ATTRIBUTE.due]: { S: newExpiringFence(cloud.clock.now() + RETENTION_MS) },
   }))
   const client = new DynamoDBClient(cloud.clientConfig)
   for (const items of chunk(rows, BATCH_WRITE_MAX))
-    await client.send(new BatchWriteItemCommand({ RequestItems: { [table]: items.map((Item) => ({ PutRequest: { Item } })) } }))
+    await client.send(
+      new BatchWriteItemCommand({
+        RequestItems: { [table]: items.map((Item) => ({ PutRequest: { Item } })) },
+      }),
+    )
   client.destroy()
   await cloud.clock.advance('1m')
   return countUsage(cloud, { roles: ['sweeper'], per: 1 / 60 }, () => cloud.clock.advance('1m'))

@@ -100,7 +100,9 @@ async function countStack(stack: Stack, assembly: string, isTiny: boolean): Prom
     }
     const rowBytes = Math.max(...(await storedItems(cloud)).map(itemBytes))
     const rowOverheadBytes = rowBytes - JSON.stringify(DATA).length
-    const withReads = isChecked ? await countReads(cloud, await countShipments(cloud)) : (one: UsageByRole) => one
+    const withReads = isChecked
+      ? await countReads(cloud, await countShipments(cloud))
+      : (one: UsageByRole) => one
     const event = {
       1: withReads(counted[1]),
       100: withReads(counted[100]),

@@ -3,7 +3,15 @@
 import { App, Aspects, CfnOutput, Stack } from 'aws-cdk-lib'
 import { Annotations, Match, Template } from 'aws-cdk-lib/assertions'
 import { SnsAction } from 'aws-cdk-lib/aws-cloudwatch-actions'
-import { AttributeType, Billing, BillingMode, Capacity, StreamViewType, Table, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import {
+  AttributeType,
+  Billing,
+  BillingMode,
+  Capacity,
+  StreamViewType,
+  Table,
+  TableV2,
+} from 'aws-cdk-lib/aws-dynamodb'
 import { Vpc } from 'aws-cdk-lib/aws-ec2'
 import { EventBus } from 'aws-cdk-lib/aws-events'
 import { AccountRootPrincipal, Role } from 'aws-cdk-lib/aws-iam'
@@ -11,7 +19,13 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { CfnFunction } from 'aws-cdk-lib/aws-lambda'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { defineConsumer } from 'serverless-outbox'
-import { OUTBOX_INDEX, OutboxConsumer, OutboxMonitoring, TransactionalOutbox, type TransactionalOutboxProps } from 'serverless-outbox/cdk'
+import {
+  OUTBOX_INDEX,
+  OutboxConsumer,
+  OutboxMonitoring,
+  TransactionalOutbox,
+  type TransactionalOutboxProps,
+} from 'serverless-outbox/cdk'
 import { describe, expect, it } from 'vitest'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { alarmsOf } from '../support/cdk/monitored-stack.js'
@@ -25,7 +39,11 @@ const env = { account: '111122223333', region: 'eu-west-1' }
 function setUp(propsOf: (stack: Stack) => TransactionalOutboxProps = () => ({})) {
   const app = new App({ context: { '@aws-cdk/aws-dynamodb:resourcePolicyPerReplica': true } })
   const stack = new Stack(app, 'Shop', { env })
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { source: 'shop', monitoring: {}, ...propsOf(stack) })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    source: 'shop',
+    monitoring: {},
+    ...propsOf(stack),
+  })
   const addConsumer = (name = 'Mail', { effects = 'outside', scope = stack, ...props } = {}) =>
     outbox.addConsumer(defineConsumer(name, { events: [orderPaid], effects }), {
       handler: handlerFunction(scope, `${name}Function`, props),
@@ -35,12 +53,17 @@ function setUp(propsOf: (stack: Stack) => TransactionalOutboxProps = () => ({}))
 
 /** A consumer that knows the bus only by its name, so that no reference orders the stacks. */
 function addByName(scope: Stack): OutboxConsumer {
-  return new OutboxConsumer(scope, 'Mail', defineConsumer('Mail', { events: [orderPaid], effects: 'outside' }), {
-    eventBus: EventBus.fromEventBusName(scope, 'Bus', 'orders'),
-    source: 'shop',
-    handler: handlerFunction(scope, 'Function'),
-    monitoring: {},
-  })
+  return new OutboxConsumer(
+    scope,
+    'Mail',
+    defineConsumer('Mail', { events: [orderPaid], effects: 'outside' }),
+    {
+      eventBus: EventBus.fromEventBusName(scope, 'Bus', 'orders'),
+      source: 'shop',
+      handler: handlerFunction(scope, 'Function'),
+      monitoring: {},
+    },
+  )
 }
 
 const onNamedBus = (stack: Stack) => ({ eventBus: EventBus.fromEventBusName(stack, 'Bus', 'orders') })
@@ -59,7 +82,9 @@ describe('without the prop', () => {
 
     const result = template()
     const textOf = (type: string, id: string) => JSON.stringify(resource(result, type, id))
-    expect(resource(result, 'AWS::Lambda::Function', 'OutboxVerifier').Properties).toMatchObject({ MemorySize: 512 })
+    expect(resource(result, 'AWS::Lambda::Function', 'OutboxVerifier').Properties).toMatchObject({
+      MemorySize: 512,
+    })
     for (const publisher of ['OutboxRelay', 'OutboxSweeper'])
       expect(variables(result, publisher)).toMatchObject({ OUTBOX_HAS_VERIFIER: 'hourly' })
     for (const name of ['events-missing', 'verify-failing'])
@@ -92,7 +117,10 @@ describe('without the prop', () => {
     const early = Object.values(outbox.monitoring.alarms)
     const ofConsumer = Object.values(outbox.monitoring.monitorConsumer(addConsumer()))
     for (const alarm of [...early, ...ofConsumer]) alarm.addAlarmAction(action)
-    Annotations.fromStack(stack).hasWarning('*', Match.stringLikeRegexp('the outbox notify nobody.*`events-missing`'))
+    Annotations.fromStack(stack).hasWarning(
+      '*',
+      Match.stringLikeRegexp('the outbox notify nobody.*`events-missing`'),
+    )
   })
 
   it.each<[string, (given: ReturnType<typeof setUp>) => unknown]>([
@@ -223,23 +251,32 @@ describe("with a customer's key on a handler's variables", () => {
 
 it("synth asks if the consumers' stacks would take the role over IAM's quota", () => {
   const { app, addConsumer, template } = setUp()
-  for (let team = 0; team < 20; team += 1) addConsumer(`Mail${team}`, { scope: new Stack(app, `Team${team}`, { env }) })
+  for (let team = 0; team < 20; team += 1)
+    addConsumer(`Mail${team}`, { scope: new Stack(app, `Team${team}`, { env }) })
   expect(template).toThrow(new RegExp(`${QUESTION}.*needs 21 managed policies`))
 })
 
-it.each(['Shop', 'Team'])("keeps the order of an outbox's stack that refers to its consumer's (%s first)", (first) => {
-  const app = new App()
-  const stacks = Object.fromEntries([...new Set([first, 'Shop', 'Team'])].map((id) => [id, new Stack(app, id)]))
-  const { Shop: shop, Team: team } = stacks
-  new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: {}, ...onNamedBus(shop) })
-  new CfnOutput(shop, 'Queue', { value: addByName(team).queue.queueUrl })
+it.each(['Shop', 'Team'])(
+  "keeps the order of an outbox's stack that refers to its consumer's (%s first)",
+  (first) => {
+    const app = new App()
+    const stacks = Object.fromEntries(
+      [...new Set([first, 'Shop', 'Team'])].map((id) => [id, new Stack(app, id)]),
+    )
+    const { Shop: shop, Team: team } = stacks
+    new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: {}, ...onNamedBus(shop) })
+    new CfnOutput(shop, 'Queue', { value: addByName(team).queue.queueUrl })
 
-  const policy = resource(Template.fromStack(team), POLICY, 'VerifierGrant').Properties
-  const role = resource(Template.fromStack(shop), 'AWS::IAM::Role', 'OutboxVerifierRole').Properties
-  expect([shop, team].map(({ dependencies }) => dependencies.map(({ stackName }) => stackName))).toEqual([['Team'], []])
-  expect(policy).not.toHaveProperty('Roles')
-  const [prefix, region] = policy['ManagedPolicyName']['Fn::Join'][1]
-  expect(role['ManagedPolicyArns']).toEqual([
-    { 'Fn::Join': ['', expect.arrayContaining([`:policy/${prefix}`, region])] },
-  ])
-})
+    const policy = resource(Template.fromStack(team), POLICY, 'VerifierGrant').Properties
+    const role = resource(Template.fromStack(shop), 'AWS::IAM::Role', 'OutboxVerifierRole').Properties
+    expect([shop, team].map(({ dependencies }) => dependencies.map(({ stackName }) => stackName))).toEqual([
+      ['Team'],
+      [],
+    ])
+    expect(policy).not.toHaveProperty('Roles')
+    const [prefix, region] = policy['ManagedPolicyName']['Fn::Join'][1]
+    expect(role['ManagedPolicyArns']).toEqual([
+      { 'Fn::Join': ['', expect.arrayContaining([`:policy/${prefix}`, region])] },
+    ])
+  },
+)

@@ -217,6 +217,8 @@ describe('the alarms', () => {
   })
 
   it('verify-failing names the prop that gives a run more time', () => {
-    expect(descriptionText(alarms.get('verify-failing')?.AlarmDescription ?? '')).toContain('`verify.memorySize`')
+    expect(descriptionText(alarms.get('verify-failing')?.AlarmDescription ?? '')).toContain(
+      '`verify.memorySize`',
+    )
   })
 })

@@ -62,7 +62,7 @@ function synthesise(folder: string, names: readonly ConsumerName[], { compact, i
   const env = { region: 'us-east-1' }
   const stacks = { Shop: new Stack(app, 'Shop', { env }), Books: new Stack(app, 'Books', { env }) }
   const outbox = new TransactionalOutbox(stacks.Shop, 'Outbox', {
- verify: false,
+    verify: false,
     source: 'shop',
     compact,
     encryptionKey: new Key(stacks.Shop, 'Key'),

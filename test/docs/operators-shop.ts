@@ -47,7 +47,7 @@ export async function startShop(): Promise<Shop> {
   const app = new App({ outdir: folder, context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
   const construct = new TransactionalOutbox(stack, 'Outbox', {
- verify: false,
+    verify: false,
     source: 'shop',
     archive: true,
     monitoring: {},

@@ -75,7 +75,7 @@ export function synthGrownApp(reportRuntime = lambda.Runtime.PYTHON_3_13): strin
   })
   const tableHas = { ownerIndex: true, timeToLive: true, newImages: true }
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
- verify: true,
+    verify: true,
     source: 'shop',
     eventBus,
     table,

@@ -53,7 +53,7 @@ export class Assemblies {
     const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
     const stack = new Stack(app, 'Shop')
     const outbox = new TransactionalOutbox(stack, 'Outbox', {
- verify: false,
+      verify: false,
       source: SOURCE,
       monitoring: {},
       ...VERSIONS[version],

@@ -119,7 +119,7 @@ function defineShop(stack: Stack, shared: Stack, step: number, code: string): vo
   const outbox =
     step >= 1
       ? new TransactionalOutbox(shared, 'Outbox', {
- verify: false,
+          verify: false,
           source: 'shop.baskets',
           eventBus,
           monitoring: { topic: new Topic(shared, 'Alarms') },

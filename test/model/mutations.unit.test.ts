@@ -38,7 +38,11 @@ describe('the conditions of the transitions', () => {
     '%s breaks an invariant without its condition on %s',
     (name, attribute) => {
       const transitions = withoutClause(attribute, name)
-      const { violation } = explore({ ...COMPETING_WORKERS, verifier: name === 'publishForVerify', transitions })
+      const { violation } = explore({
+        ...COMPETING_WORKERS,
+        verifier: name === 'publishForVerify',
+        transitions,
+      })
       expect(violation).toBeDefined()
     },
     TIMEOUT,

@@ -117,7 +117,15 @@ export const BOUNDED_RUNS: Readonly<Record<string, Settings>> = {
     verifier: true,
     faults: 3,
     redrives: 1,
-    kinds: ['relayCrash', 'sweeperCrash', 'markFails', 'responseLost', 'leaseExpires', 'rejected', 'messageTwice'],
+    kinds: [
+      'relayCrash',
+      'sweeperCrash',
+      'markFails',
+      'responseLost',
+      'leaseExpires',
+      'rejected',
+      'messageTwice',
+    ],
   },
   'lost responses from the table': {
     ...DEATHS,

@@ -40,7 +40,7 @@ export class Orders extends Stack {
   constructor(scope: Construct, id: string, props: OrdersProps) {
     super(scope, id, props)
     this.outbox = new TransactionalOutbox(this, 'Outbox', {
- verify: false,
+      verify: false,
       ...props.outbox,
       source: 'orders',
       table: localReplica(this),

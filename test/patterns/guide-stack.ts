@@ -30,7 +30,7 @@ export interface GuideStack {
 export function addGuideStack(app: App, props: TransactionalOutboxProps = {}): GuideStack {
   const stack = new Stack(app, GUIDE_SERVICE.stack)
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
- verify: false,
+    verify: false,
     source: GUIDE_SERVICE.source,
     monitoring: { topic: new Topic(stack, 'Alarms') },
     ...props,

@@ -47,7 +47,7 @@ async function setUp(keeps: (statement: KeyStatement) => boolean = () => true): 
   const stack = new Stack(app, 'Shop', { env: { region: 'us-east-1' } })
   const encryptionKey = new Key(stack, 'Key')
   const outbox = new TransactionalOutbox(stack, 'Outbox', {
- verify: true,
+    verify: true,
     source: 'guarantees',
     encryptionKey,
     archive: true,

@@ -30,7 +30,12 @@ await writeFile(join(folder, 'index.mjs'), code)
 function synthesise(props: TransactionalOutboxProps): string {
   const app = new App({ context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { verify: false, source: 'shop', monitoring: false, ...props })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    verify: false,
+    source: 'shop',
+    monitoring: false,
+    ...props,
+  })
   const handler = handlerFunction(stack, 'Handler', {
     code: Code.fromAsset(folder),
     timeout: Duration.minutes(1),

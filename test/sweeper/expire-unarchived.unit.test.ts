@@ -32,18 +32,24 @@ describe('a published row that has its TTL, and is in the index for the schedule
     expect(Number(setup.row('a1')['expiresAt']) * SECOND - setup.dueIn('a1') - START).toBeLessThan(SECOND)
   })
 
-  it.each([Number.POSITIVE_INFINITY, -1])('is left to DynamoDB (largest scanned index: %d)', async (maxAtOnce) => {
-    const setup = setUpSweeper({ hasVerifier: true, random: () => (((setup.clock.now() - START) / MINUTE) % 32) / 32 })
-    setup.index.maxAtOnce = maxAtOnce
-    setup.write(OWNER.archive, ['a1'], 0, expiring(-2 * HOUR))
-    // These two waited for an archive that is now off. The check needs each until it is due, and no longer.
-    setup.write(OWNER.archive, ['a2'], -HOUR, published)
-    setup.write(OWNER.archive, ['a3'], HOUR, published)
-    await sweepEveryShard(setup)
-    expect(setup.states('a1', 'a2', 'a3')).toEqual(['PUBLISHED/archive', 'PUBLISHED', 'PUBLISHED/archive'])
-    expect(setup.row('a1')['expiresAt']).toBe(1)
-    expect(setup.row('a2')['expiresAt']).toBeLessThan(START / SECOND + 33 * 60)
-  })
+  it.each([Number.POSITIVE_INFINITY, -1])(
+    'is left to DynamoDB (largest scanned index: %d)',
+    async (maxAtOnce) => {
+      const setup = setUpSweeper({
+        hasVerifier: true,
+        random: () => (((setup.clock.now() - START) / MINUTE) % 32) / 32,
+      })
+      setup.index.maxAtOnce = maxAtOnce
+      setup.write(OWNER.archive, ['a1'], 0, expiring(-2 * HOUR))
+      // These two waited for an archive that is now off. The check needs each until it is due, and no longer.
+      setup.write(OWNER.archive, ['a2'], -HOUR, published)
+      setup.write(OWNER.archive, ['a3'], HOUR, published)
+      await sweepEveryShard(setup)
+      expect(setup.states('a1', 'a2', 'a3')).toEqual(['PUBLISHED/archive', 'PUBLISHED', 'PUBLISHED/archive'])
+      expect(setup.row('a1')['expiresAt']).toBe(1)
+      expect(setup.row('a2')['expiresAt']).toBeLessThan(START / SECOND + 33 * 60)
+    },
+  )
 
   it('leaves the index once the check is off', async () => {
     const setup = setUpSweeper()

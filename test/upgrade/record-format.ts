@@ -113,7 +113,15 @@ async function publishForVerify(table: EngineTable): Promise<Item | undefined> {
   const row = readRow(item, keyOf(item, table.keys))
   const options = { now: NOW, random: () => 0.5, retentionSeconds: 30 * 86_400, backoff: { base: 1, cap: 1 } }
   const changes = settlements([row], () => ({ kind: 'published' }), { ...options, hasVerifier: true })
-  await applyChanges(changes.map(({ change }) => change), { ...options, store: new OutboxStore(table.client, table), clock: systemClock, until: Number.POSITIVE_INFINITY })
+  await applyChanges(
+    changes.map(({ change }) => change),
+    {
+      ...options,
+      store: new OutboxStore(table.client, table),
+      clock: systemClock,
+      until: Number.POSITIVE_INFINITY,
+    },
+  )
   return (await items(table))[0]
 }
 

@@ -46,7 +46,11 @@ it('`show` says when the row expires', async () => {
 
 it('`doctor` finds nothing waiting for an archive, and no row of another Region', async () => {
   const { code, out } = await run('doctor', '--json')
-  expect(JSON.parse(out).findings).toContainEqual({ check: 'waiting for archive', result: 'ok', what: 'none' })
+  expect(JSON.parse(out).findings).toContainEqual({
+    check: 'waiting for archive',
+    result: 'ok',
+    what: 'none',
+  })
   expect(code, out).toBe(0)
 })
 

@@ -23,7 +23,7 @@ function synth(name: string, fill: (stack: Stack) => void): string {
   return app.synth().directory
 }
 
-const shop = (release: typeof today, ) =>
+const shop = (release: typeof today) =>
   synth('Shop', (stack) => {
     const sweeper = { interval: Duration.hours(1) }
     const outbox = new release.TransactionalOutbox(stack, 'Outbox', {

@@ -39,22 +39,25 @@ describe('a consumer in another stack', () => {
   it.each([
     [false, []],
     [undefined, ['Shop']],
-  ])('needs no export if it imports the bus by name, and with `verify` %s comes after %j', (verify, earlier) => {
-    const { app, shop: producer } = setUpShop(
-      (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }),
-      verify,
-    )
-    const consumer = consumerInOtherStack(app, definition, (stack) => ({
-      eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
-      source: 'orders',
-      monitoring: {},
-      handler: handlerFunction(stack),
-    }))
-    expect(busOf(consumer)).toBe('company')
-    expect(json(consumer)).not.toContain('Fn::ImportValue')
-    expect(Template.fromStack(producer).toJSON()).not.toHaveProperty('Outputs')
-    expect(consumer.dependencies.map(({ stackName }) => stackName)).toEqual(earlier)
-  })
+  ])(
+    'needs no export if it imports the bus by name, and with `verify` %s comes after %j',
+    (verify, earlier) => {
+      const { app, shop: producer } = setUpShop(
+        (stack) => new EventBus(stack, 'Bus', { eventBusName: 'company' }),
+        verify,
+      )
+      const consumer = consumerInOtherStack(app, definition, (stack) => ({
+        eventBus: EventBus.fromEventBusName(stack, 'Bus', 'company'),
+        source: 'orders',
+        monitoring: {},
+        handler: handlerFunction(stack),
+      }))
+      expect(busOf(consumer)).toBe('company')
+      expect(json(consumer)).not.toContain('Fn::ImportValue')
+      expect(Template.fromStack(producer).toJSON()).not.toHaveProperty('Outputs')
+      expect(consumer.dependencies.map(({ stackName }) => stackName)).toEqual(earlier)
+    },
+  )
 
   it.each<[string, ((stack: Stack) => EventBus) | undefined]>([
     ['that the outbox creates', undefined],

@@ -194,7 +194,11 @@ export class ChangesRun {
     }
   }
 
-  #blameBystanders({ incidents, isDeliveryPaused }: Round, ringing: readonly Notification[], waiting: readonly Waiting[]): void {
+  #blameBystanders(
+    { incidents, isDeliveryPaused }: Round,
+    ringing: readonly Notification[],
+    waiting: readonly Waiting[],
+  ): void {
     // An event in any other place has a trace, which the hourly check must find.
     const hasLoss = waiting.some(({ place }) => ['bus', 'undelivered queue', 'leftover'].includes(place.kind))
     const bystanders = ringing.filter(({ consumerName, section }) => {

@@ -192,7 +192,8 @@ export class HandlerRun {
     const cloud = this.#cloud
     const [result] = await Promise.all([cloud.invoke(FUNCTIONS.verifier, {}), cloud.clock.advance('3m')])
     const text = JSON.stringify(result)
-    if (!text.includes('"missing":0,"completed":true')) this.#problems.push(`The hourly check would raise a false alarm: ${text}`)
+    if (!text.includes('"missing":0,"completed":true'))
+      this.#problems.push(`The hourly check would raise a false alarm: ${text}`)
   }
 
   /** Ends the faults and redrives everything. Events that die again must then outlast the dead-letter queue's 14 days. */

@@ -4,7 +4,11 @@
 // is killed. The alarm must then last through a deployment, the repair of three consumers, and a day's pause of the fourth.
 // In three healthy hours at the end, old events still wait in busy queues, and no alarm may ring.
 
-import { DeleteFunctionConcurrencyCommand, LambdaClient, PutFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
+import {
+  DeleteFunctionConcurrencyCommand,
+  LambdaClient,
+  PutFunctionConcurrencyCommand,
+} from '@aws-sdk/client-lambda'
 import { ConnectionReset, type Interceptor, type LocalCloud } from 'serverless-outbox/local'
 import type { RunSummary } from '../../../cli/verifier/run-summary.js'
 import { HOUR, MINUTE } from '../../../local/cloud/time/clock.js'
@@ -62,7 +66,9 @@ export class Hours {
     await this.#pauseForDay()
     await this.#repair(REPAIRED_LAST)
     await this.#judgeHour('After the last repair')
-    await this.#runHealthyHour('retries and a backlog', { begin: () => this.#traffic.blockAggregate(CONSUMERS) })
+    await this.#runHealthyHour('retries and a backlog', {
+      begin: () => this.#traffic.blockAggregate(CONSUMERS),
+    })
     let answer: Answer = 'reject'
     await this.#runHealthyHour('a redrive', {
       begin: () => this.#traffic.write('rejected', () => answer),
@@ -95,7 +101,9 @@ export class Hours {
 
   async #redrive(): Promise<void> {
     for (const name of CONSUMERS)
-      await this.#system.runFix('In a healthy hour', `redrive --consumer ${name} --all`, () => this.#traffic.writeNext())
+      await this.#system.runFix('In a healthy hour', `redrive --consumer ${name} --all`, () =>
+        this.#traffic.writeNext(),
+      )
   }
 
   async #addConsumer(): Promise<void> {

@@ -40,7 +40,11 @@ function synth(folder: string): string {
   bundleFunction('test/docs/procedures/timer-shop.ts', code)
   const app = new App({ outdir: join(folder, 'out'), context: { 'aws:cdk:enable-path-metadata': true } })
   const stack = new Stack(app, 'Shop')
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { verify: false, source: 'shop', monitoring: false })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    verify: false,
+    source: 'shop',
+    monitoring: false,
+  })
   outbox.grantReadWrite(addFunction(stack, 'Writer', code, Duration.seconds(30)))
   for (const definition of [reminders, expiry]) {
     const handler = addFunction(stack, `${definition.name}Function`, code, Duration.seconds(30))

@@ -54,7 +54,7 @@ function synth(
   const shop = new Stack(app, 'Shop')
   const sweeper = { interval: Duration.hours(1) }
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
- verify: false,
+    verify: false,
     source: 'shop',
     monitoring: false,
     sweeper,

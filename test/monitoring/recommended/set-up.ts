@@ -62,7 +62,7 @@ function synthesise(
       timeout: Duration.seconds(30),
     })
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
- verify: false,
+    verify: false,
     source: 'shop',
     monitoring: { alarms, topic: new Topic(shop, 'Pager') },
     ...props?.(shop),

@@ -191,7 +191,9 @@ export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false
       return Object.fromEntries(Items.map(({ sk, chargeIds }) => [sk, chargeIds]))
     },
     async countIndexed(): Promise<number | undefined> {
-      return (await documents.scan({ TableName: cloud.physicalId('Shop/Outbox/Table'), IndexName: OWNER_INDEX })).Count
+      return (
+        await documents.scan({ TableName: cloud.physicalId('Shop/Outbox/Table'), IndexName: OWNER_INDEX })
+      ).Count
     },
     /** How many events the writer has counted in its own item. */
     async countedEvents(): Promise<unknown> {

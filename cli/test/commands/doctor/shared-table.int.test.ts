@@ -84,7 +84,7 @@ it('`doctor` names both outboxes that use one table', async () => {
   await deployTeam((team) => {
     const attributes = { tableName, tableStreamArn: Table?.LatestStreamArn, grantIndexPermissions: true }
     new TransactionalOutbox(team, 'Outbox', {
- verify: false,
+      verify: false,
       source: 'team',
       table: TableV2.fromTableAttributes(team, 'Table', attributes),
       tableHas: { ownerIndex: true, timeToLive: true, newImages: true },

@@ -23,7 +23,11 @@ const outdir = await mkdtemp(join(tmpdir(), 'outbox-other-stacks-'))
 const app = new App({ outdir, context: { 'aws:cdk:enable-path-metadata': true } })
 for (const name of [STAGING, PRODUCTION]) {
   const stack = new Stack(app, name)
-  const outbox = new TransactionalOutbox(stack, 'Outbox', { verify: false, source: 'shop', monitoring: false })
+  const outbox = new TransactionalOutbox(stack, 'Outbox', {
+    verify: false,
+    source: 'shop',
+    monitoring: false,
+  })
   const mail = defineConsumer('Mail', { events: [thingHappened], effects: 'outside' })
   const consumer = outbox.addConsumer(mail, { handler: addFunction(stack, 'Handler') })
   outbox.grantOnCall(addFunction(stack, 'OnCall').role as IRole)

@@ -30,7 +30,7 @@ function synth(folder: string): string {
   const shopBus = new EventBus(shop, 'Bus', { eventBusName: 'shop' })
   const eventBus = new EventBus(billing, 'Bus', { eventBusName: 'billing' })
   const outbox = new TransactionalOutbox(shop, 'Outbox', {
- verify: false,
+    verify: false,
     source: 'shop',
     eventBus: shopBus,
     archive: true,

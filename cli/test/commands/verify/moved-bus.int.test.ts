@@ -36,7 +36,12 @@ function synth(busName: 'old' | 'company', sourcesOnOld: readonly string[] = [])
   for (const eventBusName of ['old', 'company']) new EventBus(buses, eventBusName, { eventBusName })
   shop.addDependency(buses)
   const eventBus = EventBus.fromEventBusName(shop, 'Bus', busName)
-  const outbox = new TransactionalOutbox(shop, 'Outbox', { verify: false, source: 'shop', eventBus, monitoring: false })
+  const outbox = new TransactionalOutbox(shop, 'Outbox', {
+    verify: false,
+    source: 'shop',
+    eventBus,
+    monitoring: false,
+  })
   const declared = { name: 'Shipping', types: ['Placed'], effects: 'outside' } as const
   const handler = addFunction(team, 'Handler', code)
   handler
