@@ -66,6 +66,8 @@ describe('the simulations', async () => {
     const histories: History[] = []
     for (const [settings, randomSteps] of sample)
       histories.push(await runSimulation(settings, randomSteps, inMemory))
+    for (const [settings, randomSteps] of sample.filter(([{ archive }]) => !archive).slice(0, 10))
+      histories.push(await runSimulation({ ...settings, hasVerifier: true }, randomSteps, inMemory))
     const reached = new Set(histories.flatMap(({ counts }) => [...counts.keys()]))
     const transitions = Object.keys(TRANSITIONS)
     const calls = ['BatchGetItem', 'DescribeEventBus', 'PutEvents', 'Query', 'Scan', 'TransactWriteItems']

@@ -34,6 +34,8 @@ export interface SimulationSettings {
   readonly maxPublishRate: number | undefined
   /** Whether the archive is on at the start. */
   readonly archive: boolean
+  /** Whether the relay leaves published rows in the index. The sweeper must take them out, as after a rollback. */
+  readonly hasVerifier?: boolean
   /** No worker starts while this many are running. */
   readonly maxWorkers: number
   /** The percentage of events that are poisoned from the start. */

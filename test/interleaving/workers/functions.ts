@@ -84,13 +84,12 @@ const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 export function relayHandler(
   environment: Environment,
   table: Table,
-  { strictOrder, seed }: SimulationSettings,
+  { strictOrder, hasVerifier }: SimulationSettings,
 ): Handler<DynamoDBStreamEvent, DynamoDBBatchResponse> {
   const relay = new Relay({
     ...commonOptions(environment, table),
     isArchived: environment.archive !== undefined,
-    // The sweeper has no scheduled check, as after a rollback, so it must take these rows out of the index.
-    hasVerifier: seed % 3 === 0,
+    hasVerifier,
     sender: new Sender({ ...deliveryOptions(environment), strictOrder }),
     keys: KEYS,
     region: 'eu-west-1',
