@@ -149,6 +149,7 @@ describe("the relay's environment", () => {
       backoffBaseSeconds: 60,
       backoffCapSeconds: 900,
       archiveBucket: undefined,
+      hasVerifier: false,
       metricsByEventType: [],
       allowedSources: [outbox.source],
     })
@@ -178,6 +179,7 @@ describe("the relay's environment", () => {
     const environment = variables(
       setUpOutboxStack({
         archive: true,
+        verify: true,
         metricsByEventType: ['OrderPaid'],
         additionalSources: ['billing'],
       }).template(),

@@ -84,11 +84,12 @@ const KEYS = { partitionKey: 'pk', sortKey: 'sk' }
 export function relayHandler(
   environment: Environment,
   table: Table,
-  { strictOrder }: SimulationSettings,
+  { strictOrder, hasVerifier }: SimulationSettings,
 ): Handler<DynamoDBStreamEvent, DynamoDBBatchResponse> {
   const relay = new Relay({
     ...commonOptions(environment, table),
     isArchived: environment.archive !== undefined,
+    hasVerifier,
     sender: new Sender({ ...deliveryOptions(environment), strictOrder }),
     keys: KEYS,
     region: 'eu-west-1',
