@@ -9,7 +9,11 @@ import { z } from 'zod'
 const placed = defineEvent('Placed', { version: 1, aggregateType: 'Order', schema: z.object({}) })
 
 /** What the sweeper says about an app that has a consumer in each of these stacks. */
-function namedStacks(stacksIn: (app: App, shop: Stack) => Stack[], own = ''): string | undefined {
+function namedStacks(
+  stacksIn: (app: App, shop: Stack) => Stack[],
+  own = '',
+  variable = 'OUTBOX_CONSUMER_STACKS',
+): string | undefined {
   const app = new App()
   const shop = new Stack(app, 'Shop')
   const outbox = new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: false })
@@ -27,7 +31,7 @@ function namedStacks(stacksIn: (app: App, shop: Stack) => Stack[], own = ''): st
   }
   const functions = Object.values(Template.fromStack(shop).findResources('AWS::Lambda::Function'))
   const variables = functions.map((one) => one['Properties'].Environment?.Variables ?? {})
-  return variables.find((one) => 'OUTBOX_RELAY_MAPPING_ID' in one).OUTBOX_CONSUMER_STACKS
+  return variables.find((one) => 'OUTBOX_RELAY_MAPPING_ID' in one)[variable]
 }
 
 it('an outbox with all its consumers in its own stack, or nested in it, names no stack', () => {
@@ -56,4 +60,11 @@ it("only a count remains if the app has filled the sweeper's variables", () => {
 
 it("a variable of unknown length does not take the names' room", () => {
   expect(namedStacks((app) => [new Stack(app, 'Team')], Fn.importValue('Setting'))).toBe('Team')
+})
+
+it('an outbox announces the subscriptions of its other stacks, as far as they leave room for the names', () => {
+  const stacks = (app: App, shop: Stack) => [shop, new Stack(app, 'Team'), new Stack(app, 'Mail')]
+  expect(namedStacks(stacks, '', 'OUTBOX_ANNOUNCED')).toMatch(/^[\w-]{8}\.[\w-]{8}$/)
+  expect(namedStacks(stacks, 'x'.repeat(2_500), 'OUTBOX_ANNOUNCED')).toHaveLength(8)
+  expect(namedStacks((_, shop) => [shop], '', 'OUTBOX_ANNOUNCED')).toBeUndefined()
 })

@@ -113,13 +113,14 @@ it('consumers in both stacks subscribe to types that already flow, under traffic
   await publish(order('Paid', 'between', 1))
   await runByHand()
   await cloud.deploy(release)
-  await cloud.clock.advance('5s')
+  await publish(order('Paid', 'subscriber-not-active', 1))
+  await cloud.clock.advance('1m')
   await publish(order('Paid', 'after', 1))
   await runByHand()
   expect(countsIn(await verify())).toMatchObject({
-    Added: { handled: 1, earlier: 3 },
-    Gifts: { handled: 2, earlier: 2 },
-    Mail: { handled: 1, earlier: 3 },
+    Added: { handled: 1, earlier: 4 },
+    Gifts: { handled: 3, earlier: 2 },
+    Mail: { handled: 2, earlier: 3 },
   })
 })
 
@@ -147,8 +148,17 @@ it('a RetryLaterError of two hours, while other events are handled', async () =>
   await expectGoodRuns()
 })
 
-it('a pause, with a backlog of over 5,000 events, until someone purges it', async () => {
+it('a pause of the outbox', async () => {
+  await must('pause')
+  await publish(order('Placed', 'paused', 1))
   await passFullHour(cloud)
+  await must('resume')
+  await passFullHour(cloud)
+  expect(await effects('Gifts', 'paused')).toEqual([1])
+  await expectGoodRuns()
+})
+
+it('a paused consumer, with a backlog of over 5,000 events, until someone purges it', async () => {
   await must('pause', '--consumer', 'Gifts')
   const waiting = order('Placed', 'waiting', 1)
   await publish(waiting)

@@ -6,6 +6,8 @@ import { OpenEvents } from '../../verifier/open-events.js'
 const WHOLE_RUN: Progress = {
   since: 1_000,
   until: 9_000,
+  newSince: 1_000,
+  rereadUntil: 1_000,
   readUntil: 9_000,
   hasUnreadConsumer: false,
   firstSurplus: Number.POSITIVE_INFINITY,
@@ -31,25 +33,32 @@ function decide(progress: Partial<Progress>, waiting = 0) {
 }
 
 it('moves to the end of the range, and stores the open events', () => {
-  expect(decide({}, 3)).toEqual({ until: 9_000, stored: 3, hasJudgedAll: true, isHeldBack: false })
+  expect(decide({}, 3)).toEqual({ until: 9_000, stored: 3, hasCaughtUp: true, isHeldBack: false })
 })
 
 it('stays at the start if a consumer could not be read', () => {
   expect(decide({ hasUnreadConsumer: true })).toMatchObject({
     until: 1_000,
-    hasJudgedAll: false,
+    hasCaughtUp: false,
     isHeldBack: false,
   })
 })
 
 it('stops after the rows that were read if the time was up', () => {
-  expect(decide({ readUntil: 4_000 })).toMatchObject({ until: 4_000, hasJudgedAll: false, isHeldBack: false })
+  expect(decide({ readUntil: 4_000 })).toMatchObject({ until: 4_000, hasCaughtUp: false, isHeldBack: false })
+})
+
+it('has caught up once it has read the new rows, even without time for the rest of a backlog', () => {
+  const backlog = { newSince: 5_000, rereadUntil: 3_000 }
+  expect(decide(backlog)).toMatchObject({ until: 3_000, hasCaughtUp: true })
+  expect(decide({ ...backlog, rereadUntil: 5_000 })).toMatchObject({ until: 9_000, hasCaughtUp: true })
+  expect(decide({ ...backlog, readUntil: 8_000 })).toMatchObject({ until: 3_000, hasCaughtUp: false })
 })
 
 it('stops at the first event that a reconciler had no room for', () => {
   expect(decide({ firstSurplus: 2_000 })).toMatchObject({
     until: 2_000,
-    hasJudgedAll: false,
+    hasCaughtUp: true,
     isHeldBack: true,
   })
 })
@@ -59,7 +68,7 @@ it('stops at the first open event that does not fit, although every event has a 
   expect(stored).toBeLessThanOrEqual(MAX_OPEN_EVENTS)
   expect({ until, ...rest }).toEqual({
     until: WHOLE_RUN.since + stored,
-    hasJudgedAll: true,
+    hasCaughtUp: true,
     isHeldBack: true,
   })
 })

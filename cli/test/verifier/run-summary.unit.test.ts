@@ -1,23 +1,21 @@
 import { expect, it, vi } from 'vitest'
 import { silentTelemetry } from '../../../lib/telemetry/sink.js'
 import type { Verification } from '../../commands/verify/verification.js'
-import { emitMetrics, summarizeRun } from '../../verifier/run-summary.js'
+import { countMissing, emitMetrics, listUnread } from '../../verifier/run-summary.js'
 
-it.each<[number, string[], object]>([
-  [0, [], { EventsMissing: 0, VerifyCompleted: 1 }],
-  [0, ['Mail'], { VerifyCompleted: 0 }],
-  [2, ['Mail'], { EventsMissing: 2, VerifyCompleted: 0 }],
-])('emits the metrics of a run with %i missing and %j unchecked', (missing, uncheckedInApp, metrics) => {
+it.each<[number, boolean, object]>([
+  [0, true, { EventsMissing: 0, VerifyCompleted: 1 }],
+  [0, false, { VerifyCompleted: 0 }],
+  [2, false, { EventsMissing: 2, VerifyCompleted: 0 }],
+])('emits the metrics of a run with %i missing, if completed is %s', (missing, completed, metrics) => {
   const level = vi.fn()
-  const verification = { events: 5, missing, consumers: [] } as unknown as Verification
-  emitMetrics({ ...silentTelemetry, level }, summarizeRun({ verification, uncheckedInApp }))
+  emitMetrics({ ...silentTelemetry, level }, { events: 5, missing, completed, unchecked: [] })
   expect(Object.fromEntries(level.mock.calls)).toEqual(metrics)
 })
 
-function summarize(...consumers: object[]) {
+function findings(...consumers: object[]) {
   const results = consumers.map((consumer) => ({ error: null, unknown: [], ...consumer }))
-  const verification = { events: 5, missing: 0, consumers: results } as unknown as Verification
-  return summarizeRun({ verification, uncheckedInApp: [] })
+  return { verification: { missing: 1, consumers: results } as unknown as Verification, uncheckedInApp: [] }
 }
 
 it('counts the events that left a queue without a record as missing', () => {
@@ -25,12 +23,13 @@ it('counts the events that left a queue without a record as missing', () => {
     { code: 'otherReader', events: 3 },
     { code: 'queued', events: 1 },
   ]
-  expect(summarize({ name: 'Mail', unknown })).toMatchObject({ missing: 3, unchecked: ['Mail'] })
+  expect(countMissing(findings({ name: 'Mail', unknown }))).toBe(4)
 })
 
-it("is not completed if it found only other apps' consumers, and could check none", () => {
+it("counts other apps' consumers as unread if it could check none, unless its own stack is still to come", () => {
   const billing = { name: 'Billing', error: 'Denied' }
-  expect(summarize(billing)).toMatchObject({ completed: false, unchecked: ['Billing'] })
-  expect(summarize(billing, { name: 'Mail' })).toMatchObject({ completed: true, unchecked: [] })
-  expect(summarize()).toMatchObject({ completed: true })
+  expect(listUnread(findings(billing), false)).toEqual(['Billing'])
+  expect(listUnread(findings(billing), true)).toEqual([])
+  expect(listUnread(findings(billing, { name: 'Mail' }), false)).toEqual([])
+  expect(listUnread(findings(), false)).toEqual([])
 })

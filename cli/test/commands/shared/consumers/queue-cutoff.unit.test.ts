@@ -79,6 +79,16 @@ it.each<[string, Given, number]>([
     { metrics: { ApproximateBacklogAge: at(10, 300 * MINUTE) } },
     313,
   ],
+  [
+    'to the first try of an event that waits for two hours',
+    { metrics: { ConsumerRetryAge: at(100, 20 * 60), ConsumerRetryWait: at(100, 120 * 60) } },
+    126,
+  ],
+  [
+    'no further once that wait is long over',
+    { metrics: { ConsumerRetryAge: at(160, 20 * 60), ConsumerRetryWait: at(160, 120 * 60) } },
+    33,
+  ],
   ['to an outage whose retries wait in a backlog', { metrics: { ...OUTAGE, ...backlog(95, 0) } }, 111],
   ['to an outage whose last retries are running', { metrics: { ...OUTAGE, ...backlog(95, 10) } }, 111],
   ['no further once that backlog is long gone', { metrics: { ...OUTAGE, ...backlog(95, 40) } }, 33],

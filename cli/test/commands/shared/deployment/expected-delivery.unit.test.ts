@@ -1,10 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { subscribedText } from '../../../../../lib/subscribed-variable.js'
+import { subscribedText, subscriptionMark } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
-import { expectedDelivery, wantsNow } from '../../../../commands/shared/deployment/expected-delivery.js'
+import {
+  expectedDelivery,
+  findRelease,
+  wantsNow,
+} from '../../../../commands/shared/deployment/expected-delivery.js'
 import {
   buildSubscription,
   buildTimeline,
@@ -230,6 +234,69 @@ it.each([
   const { expectations } = await setUp([FIRST, ...deployments])
   expect(expectations('A', [250, 900])).toEqual(['expected', 'expected'])
   expect(expectations('A', [250, 900], { source: 'bank' })).toEqual(['unwanted', 'unwanted'])
+})
+
+describe('the release that subscribes a consumer to a type begins', () => {
+  const announcing = (...handledTypes: string[]) =>
+    lambda('Sweeper', {
+      OUTBOX_RELAY_MAPPING_ID: 'm',
+      OUTBOX_SOURCE: 'shop',
+      OUTBOX_EVENT_BUS_ARN: 'shop',
+      OUTBOX_ANNOUNCED: `${subscriptionMark('Other', '')}.${subscriptionMark('Mail', subscribedText({ handledTypes }))}`,
+    })
+  const BEFORE: Deployed = [50, [announcing('A')]]
+
+  it.each<[string, Deployed[], number | undefined]>([
+    ['with its own deployment', [], undefined],
+    [
+      "with the deployment of the outbox's stack that announced it",
+      [BEFORE, [200, [announcing('A', 'B')]]],
+      200,
+    ],
+    [
+      'with the first of several announcements',
+      [BEFORE, [200, [announcing('A', 'B', 'C')]], [280, [announcing('A', 'B')]]],
+      200,
+    ],
+    [
+      'not with an announcement that was taken back',
+      [BEFORE, [200, [announcing('A', 'B')]], [220, [announcing('A')]]],
+      undefined,
+    ],
+    [
+      'not with one that was rolled back',
+      [BEFORE, [200, [announcing('A', 'B')], 'UPDATE_ROLLBACK_COMPLETE']],
+      undefined,
+    ],
+    ['not with one of what is deployed already', [[200, [announcing('A')]]], undefined],
+  ])('%s', async (_, shop, releasedAt) => {
+    const { subscription } = await setUp(shop, [FIRST, [300, WITH_B]])
+    const find = (type: string, at: number) => findRelease(subscription, { source: 'shop', type }, at)
+    expect(find('B', 250)?.releasedAt).toBe(releasedAt)
+    expect(find('B', 305)).toEqual({ releasedAt: releasedAt ?? 300, before: 299, after: 310 })
+    expect([find('B', 199), find('B', 310), find('A', 305), find('C', 305)].filter(Boolean)).toEqual([])
+  })
+
+  const ownRule = (Arn: string) => rule(['A'], {}, { Targets: [{ Arn }] }, 'OwnRule')
+
+  it.each<[string, Deployed[], number | undefined]>([
+    ['before a new consumer exists', [], 50],
+    ['never for a queue that another reader may have had', [[20, [ownRule(QUEUE)]]], undefined],
+    [
+      'never for events that another target gives up',
+      [
+        [20, [ownRule('other')]],
+        [150, [deleted(ownRule(''))]],
+      ],
+      undefined,
+    ],
+  ])('%s', async (_, other, releasedAt) => {
+    const { subscription } = await setUp(
+      [BEFORE],
+      [...other, FIRST].sort(([a], [b]) => a - b),
+    )
+    expect(findRelease(subscription, { source: 'shop', type: 'A' }, 70)?.releasedAt).toBe(releasedAt)
+  })
 })
 
 describe('a handler', () => {
