@@ -195,7 +195,7 @@ it('fails a run that comes after its rows have expired', async () => {
 
 it.each([
   ['scans a small table', 1_000, { events: 1, completed: true }],
-  ['does not get stuck scanning a large table', 1e9, { events: 0, completed: false }],
+  ['does not get stuck scanning a large table', 1e9, { events: 0, completed: true }],
 ])('%s for the time in which the check and the archive were off', async (_, ItemCount, expected) => {
   await passFullHour(cloud)
   await cloud.deploy(assembly(CONSUMERS, { archive: false, verify: false }))
@@ -212,7 +212,7 @@ it.each([
     }),
   )
   expect(await runVerifier(cloud)).toMatchObject(expected)
-  expect(readLog().includes('too large to scan')).toBe(!expected.completed)
+  expect(readLog().includes('too large to scan')).toBe(expected.events === 0)
   expect(await runVerifier(cloud)).toEqual({ events: 0, ...HEALTHY })
 })
 
@@ -287,7 +287,8 @@ describe('a page that is answered late', () => {
   })
 })
 
-it('fails a run in which a consumer had too many unhandled events to judge', async () => {
+it('comes back to the events that a consumer had too many of to judge, but reads the new ones first', async () => {
+  await passFullHour(cloud)
   const at = cloud.clock.now()
   await publish(order('Sent', 'surplus', 1))
   await cloud.clock.advance('6m')
@@ -297,7 +298,15 @@ it('fails a run in which a consumer had too many unhandled events to judge', asy
       tally.unknown.set('tooMany', { code: 'tooMany', events: 1, examples: [], from: at, to: at })
     return findings
   })
-  expect(summary).toEqual({ events: 1, ...HEALTHY, completed: false })
+  expect(summary).toEqual({ events: 1, ...HEALTHY })
+  expect((await readCheckpoint()).until).toBe(at)
+
+  await publish(order('Sent', 'newer', 1))
+  await cloud.clock.advance('6m')
+  const short = await runHere((jump) => jump(11 * 60_000))
+  expect(short.summary).toEqual({ events: 1, ...HEALTHY })
+  expect(short.findings.verification.gaps.join()).toContain('no time to check them again')
+  expect(await runVerifier(cloud)).toEqual({ events: 2, ...HEALTHY })
 })
 
 it('counts the events that a release discards, in an hour without any record', async () => {
