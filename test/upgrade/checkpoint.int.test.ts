@@ -38,12 +38,20 @@ it('reads the recorded checkpoint whole, and writes it in the same format', asyn
 })
 
 it("in format 12, it also has each type's first row, and the stacks that were passed over", async () => {
-  const { checkpoint } = JSON.parse(readFileSync(new URL('formats/checkpoint-12.json', import.meta.url), 'utf8'))
+  const { checkpoint } = JSON.parse(
+    readFileSync(new URL('formats/checkpoint-12.json', import.meta.url), 'utf8'),
+  )
   const { store } = await setUp({ obCheckpoint: Buffer.from(checkpoint.obCheckpoint, 'base64') })
   expect(await store.read()).toMatchObject({
     newSince: 2_215_426_751_186,
     lastReadAt: 2_215_427_051_186,
-    types: { since: 2_215_340_705_188, firstRows: [['shop', 'Placed', 2_215_339_805_161], ['shop', 'Sent', 2_215_340_289_176]] },
+    types: {
+      since: 2_215_340_705_188,
+      firstRows: [
+        ['shop', 'Placed', 2_215_339_805_161],
+        ['shop', 'Sent', 2_215_340_289_176],
+      ],
+    },
     waitingSince: { Team: 2_215_332_967_162 },
   })
 })

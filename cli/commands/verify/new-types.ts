@@ -3,7 +3,7 @@
 //
 // Only the rows can tell the two apart. The hourly check sees every row, and keeps each type's first one in its checkpoint.
 
-import { readSeenTypes } from '../../verifier/checkpoint.js'
+import { type FirstRow, readSeenTypes } from '../../verifier/checkpoint.js'
 import { goOnIfDenied } from '../denied-reads.js'
 import type { MatchedEvent } from '../shared/aws/pattern-match.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
@@ -17,9 +17,6 @@ const LOOK_BACK_MS = 86_400_000
 
 /** Whether no event of this source and type was published before the release began. */
 export type IsNewType = (event: MatchedEvent, releasedAt: number) => Promise<boolean>
-
-/** Times are milliseconds since the epoch. */
-export type FirstRow = readonly [source: string, type: string, publishedAt: number]
 
 export class FirstRows {
   readonly #rows: Map<string, FirstRow> = new Map()
@@ -77,11 +74,14 @@ export function searchForNewTypes(context: VerifyContext, deployment: Deployment
   const searches = new Map<number, { firstRows: FirstRows; steps: AsyncGenerator<void> }>()
   return async (event, releasedAt) => {
     const seen = await readSeen()
-    const { firstRows, steps } = searches.getOrInsertComputed(releasedAt, () => {
+    let started = searches.get(releasedAt)
+    if (started === undefined) {
       const known = new FirstRows(seen?.firstRows)
       const from = seen && seen.since < releasedAt ? seen.until : Math.min(since, releasedAt - LOOK_BACK_MS)
-      return { firstRows: known, steps: search(releasedAt, known, from) }
-    })
+      started = { firstRows: known, steps: search(releasedAt, known, from) }
+      searches.set(releasedAt, started)
+    }
+    const { firstRows, steps } = started
     while (!firstRows.hasRowBefore(event, releasedAt)) if ((await steps.next()).done) break
     return !firstRows.hasRowBefore(event, releasedAt)
   }

@@ -78,7 +78,7 @@ it("the upgrade reaches the second stack a day later, and the check goes back to
 
   await cloud.deploy(assembly(CONSUMERS, TODAY))
   await runByHand()
-  expect(readLog()).toMatch(/Audit +1 handled[^]*Mail +1 handled/)
+  expect(readLog()).toMatch(/Audit +1 handled.*Mail +1 handled/s)
   expect(await runByHand()).toBe(0)
 })
 
