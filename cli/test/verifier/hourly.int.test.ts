@@ -229,7 +229,8 @@ describe('a page that is answered late', () => {
   async function passQuietDays(days: number): Promise<void> {
     cloud.clock.jump(days * 86_400_000)
     const store = new CheckpointStore(context)
-    await store.save({ ...((await store.read()) ?? expect.unreachable()), until: cloud.clock.now() })
+    const [last, now] = [(await store.read()) ?? expect.unreachable(), cloud.clock.now()]
+    await store.save({ ...last, until: now, newSince: now, lastReadAt: now })
   }
 
   async function readAlarm() {
