@@ -3,7 +3,8 @@
 
 import { PART } from '../../../../lib/deployed-names.js'
 import { systemClock } from '../../../../lib/util/clock.js'
-import { CliError, isDenied } from '../../errors.js'
+import { goOnIfDenied } from '../../denied-reads.js'
+import { CliError } from '../../errors.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'
@@ -24,9 +25,14 @@ export interface StackRoute extends ConsumerRoute {
 }
 
 /** A stack and its nested stacks. @throws the SDK's error */
-export async function listStackTree(account: Account, name: string): Promise<StackContents[]> {
+async function listStackTree(account: Account, name: string): Promise<StackContents[]> {
   const root = await account.stack(name)
   return [root, ...(await root.nested()).stacks]
+}
+
+/** They let a role read a consumer without listing mappings. @throws the SDK's error */
+export async function listMappingIds(account: Account, stack: string): Promise<string[]> {
+  return (await listStackTree(account, stack)).flatMap((one) => one.physicalIds(MAPPING))
 }
 
 /** Every consumer in a stack and its nested stacks. @throws the SDK's error when the stack cannot be listed */
@@ -87,9 +93,7 @@ export async function readDeployedRoute(
   { stack, undeliveredQueueNames, historyOptions }: ListedConsumer,
   onBus?: string,
 ): Promise<DeployedRoute | undefined> {
-  const history = await account.history(stack.name, historyOptions).catch((error: unknown): undefined => {
-    if (!isDenied(error)) throw error
-  })
+  const history = await account.history(stack.name, historyOptions).catch(goOnIfDenied)
   return history?.changes
     .flatMap(({ route, status }) =>
       route?.consumer === undefined || status.startsWith('DELETE_') ? [] : route,
