@@ -288,7 +288,8 @@ describe('a page that is answered late', () => {
   })
 })
 
-it('holds the checkpoint back if a consumer had too many unhandled events to judge', async () => {
+it('comes back to the events that a consumer had too many of to judge, but reads the new ones first', async () => {
+  await passFullHour(cloud)
   const at = cloud.clock.now()
   await publish(order('Sent', 'surplus', 1))
   await cloud.clock.advance('6m')
@@ -299,7 +300,14 @@ it('holds the checkpoint back if a consumer had too many unhandled events to jud
     return findings
   })
   expect(summary).toEqual({ events: 1, ...HEALTHY })
-  expect((await readCheckpoint()).until).toBeLessThanOrEqual(at)
+  expect((await readCheckpoint()).until).toBe(at)
+
+  await publish(order('Sent', 'newer', 1))
+  await cloud.clock.advance('6m')
+  const short = await runHere((jump) => jump(11 * 60_000))
+  expect(short.summary).toEqual({ events: 1, ...HEALTHY })
+  expect(short.findings.verification.gaps.join()).toContain('no time to check them again')
+  expect(await runVerifier(cloud)).toEqual({ events: 2, ...HEALTHY })
 })
 
 it('counts the events that a release discards, in an hour without any record', async () => {
