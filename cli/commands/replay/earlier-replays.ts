@@ -47,7 +47,7 @@ export async function readEarlierReplays(
   return records.length === items?.length ? known : [...known, unread]
 }
 
-/** A resend or a redrive sends nothing new. A killed run has not saved its last count, and EventBridge reports none. */
+/** A resend or a redrive sends only what the consumer was owed. A killed run has not saved its last count, and EventBridge reports none. */
 function mayHaveSent({ plan, state, progress }: ReplayRecord): boolean {
   if (plan.filters.context?.['command'] !== undefined) return false
   return progress.sent > 0 || state === 'running' || plan.from === 'event-bridge'

@@ -10,6 +10,7 @@ import type { LeftOut, LeftOutReason } from '../../replay/replay-plan.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import {
   expectedDelivery,
+  findRelease,
   periodsSince,
   type Subscription,
   wantsNow,
@@ -56,8 +57,8 @@ export function whyLeftOut(facts: CandidateFacts): LeftOutReason | undefined {
   const forgottenUntil = facts.now - consumer.inbox.ttlSeconds * 1_000
   const replays = facts.earlierReplays.filter((replay) => mayHaveDelivered(replay, subscription, event))
   const deliveries: Delivery[] = [
-    // An event from before the subscription can only have come by a replay.
-    ...(expectation.kind === 'earlier'
+    // An event from before the subscription can only have come by a replay. But `verify` resends one of its release.
+    ...(expectation.kind === 'earlier' && findRelease(subscription, event, event.publishedAt) === undefined
       ? []
       : [{ at: event.publishedAt, isExpired: limit === 'inboxExpired' }]),
     ...replays.map(({ from }) => ({ at: from, isExpired: from <= forgottenUntil })),

@@ -82,6 +82,10 @@ it.each<[string, Parameters<typeof classify>[0]]>([
 it.each<[string, Parameters<typeof classify>[0]]>([
   ['that its inbox may have forgotten', { event: old }],
   ['that its inbox may have forgotten, although its queue is new', { event: old, subscription: changed({}) }],
+  [
+    'from the release that subscribed to it, which `verify` may have resent',
+    { event: { publishedAt: 10 * DAY - 1 }, subscription: { periods: [{ ...period, releasedAt: 9 * DAY }] } },
+  ],
   ['without metadata', { event: { detail: {} } }],
   ['whose outside effect began', { record: { kind: 'started', until: 0 } }],
 ])('does not risk repeating an event %s', (_, facts) => {
