@@ -1,5 +1,6 @@
 import { BatchGetCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
+import { uuidv7 } from 'uuidv7'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../../lib/consumer/inbox/inbox-store.js'
 import { UNATTENDED } from '../../../../commands/operation.js'
@@ -32,16 +33,14 @@ const DENIED = Object.assign(new Error(), { name: 'AccessDeniedException' })
 function setUp() {
   const clients = awsClients({ region: 'us-east-1' })
   onTestFinished(clients.close)
-  const note = vi.fn()
   const find = repeatsIn(
     { deployment: createDeployment(clients, {} as OutboxResources), options: {} },
     FORMER,
-    { ...UNATTENDED, note },
+    UNATTENDED,
   )
   return {
     table: mockClient(clients.documents).rejects(DENIED),
-    note,
-    stays: async () => (await find(['e1'])).has('e1'),
+    stays: async (eventId = 'e1') => (await find([eventId])).has(eventId),
   }
 }
 
@@ -64,10 +63,11 @@ describe.each(['get', 'scan'])('with a role that may %s the former records', (wa
   })
 })
 
-it('names the grant, and holds nothing back, if the role may read nothing', async () => {
-  const { stays, note } = setUp()
-  expect(await stays()).toBe(false)
-  expect(note).toHaveBeenLastCalledWith(expect.stringContaining('grantRecover'))
+it('stops and names the grant if the role may read nothing, unless the event is newer than the former inbox', async () => {
+  const { stays, table } = setUp()
+  expect(await stays(uuidv7())).toBe(false)
+  expect(table.calls()).toEqual([])
+  await expect(stays()).rejects.toThrow('grantRecover')
 })
 
 it('does not take a failed read for an empty inbox', async () => {
