@@ -15,7 +15,7 @@ const DAY = 86_400_000
  * @param expired when those messages were sent
  */
 export function describeLoss(
-  { name, inbox, foreignStack }: Pick<Consumer, 'name' | 'inbox' | 'foreignStack'>,
+  { name, inbox, foreignStack, canPublish }: Pick<Consumer, 'name' | 'inbox' | 'foreignStack' | 'canPublish'>,
   outbox: OutboxResources | undefined,
   expired: Span,
   now: number,
@@ -36,12 +36,16 @@ export function describeLoss(
   const command = (text: string): string =>
     publisher ? inlineCommand(text) : `${inlineCommand(text, {})} with the publisher's stack`
   const loss = `The pause outlasted the queue of ${name}, so SQS has deleted any events from before ${isoTime(expired.to)}. Once the queue is empty, send them with ${command(words)}`
+  const republishing = canPublish
+    ? `. ${name} can publish, and would publish again for an event that it has handled. If other consumers can bear that, add --may-publish`
+    : ''
+  if (inbox === undefined) return loss + republishing
   // This allows a day for the queue to empty, during which the events get older.
-  if (inbox === undefined || now + DAY - from < inbox.ttlSeconds * 1_000) return loss
+  if (now + DAY - from < inbox.ttlSeconds * 1_000) return loss
   const source = publisher !== undefined && hasArchive(publisher) ? ' --from both' : ''
   const replayAll = command(`replay --to ${consumer} ${since} ${until}${source} --include-old`)
   return (
     `${loss}. That command cannot judge an event that is older than the inbox's \`ttl\` (${ageText(inbox.ttlSeconds)}), and does not send it. ` +
-    `Send those with ${replayAll}. That also sends what the consumer's \`events\` and \`filter\` exclude, and can repeat events from just before the pause, so narrow it with --type and a later --since`
+    `Send those with ${replayAll}. That also sends what the consumer's \`events\` and \`filter\` exclude, and can repeat events from just before the pause, so narrow it with --type and a later --since${republishing}`
   )
 }

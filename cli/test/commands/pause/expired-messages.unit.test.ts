@@ -45,3 +45,18 @@ it('says how to send the events that the inbox has forgotten, if there can be an
     `replay --to Mail ${SINCE} --until 2026-11-16T13:00:00.000Z --from both --include-old`,
   )
 })
+
+it.each([
+  [{ canPublish: true }, true],
+  [{ canPublish: true, inbox: { ttlSeconds: 86_400 } }, true],
+  [{ canPublish: true, inbox: { ttlSeconds: 35 * 86_400 } }, false],
+  [{}, false],
+])('names --may-publish for the consumer %j: %s', (consumer, isNamed) => {
+  const text = describeLoss(
+    { name: 'Mail', ...consumer } as never,
+    { environment: {} } as never,
+    EXPIRED,
+    NOW,
+  )
+  expect(text.includes('--may-publish')).toBe(isNamed)
+})
