@@ -48,7 +48,7 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
         failAfterDenials(code, terminal, (part) => isInApp({ ...account, outbox }, part))
       let outbox: OutboxResources
       try {
-        outbox = await readOutbox(clients, options)
+        outbox = await readOutbox(clients, options, terminal)
       } catch (error) {
         const asksForOutbox = (options.outbox ?? options.table) !== undefined
         if (!(error instanceof OnlyConsumers) || withoutOutbox === undefined || asksForOutbox) throw error
@@ -74,10 +74,14 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
 }
 
 /** Only `doctor` can have both a stack and a table. It then checks that table against the stack's outbox. */
-async function readOutbox(clients: AwsClients, options: OperateOptions): Promise<OutboxResources> {
+async function readOutbox(
+  clients: AwsClients,
+  options: OperateOptions,
+  terminal: Terminal,
+): Promise<OutboxResources> {
   const { stack, table, outbox } = options
   if (table === undefined) return findOutbox(clients, options)
-  if (stack === undefined) return readOutboxOfTable(clients, table, outbox)
+  if (stack === undefined) return readOutboxOfTable(clients, table, terminal, outbox)
   return { ...(await findOutbox(clients, options)), tableName: table }
 }
 

@@ -1,5 +1,6 @@
 // `--table`: reading and erasing a table whose stack is gone. The tests run in order, and the stack goes halfway through.
 
+import { CreateTableCommand } from '@aws-sdk/client-dynamodb'
 import { GetCommand, PutCommand } from '@aws-sdk/lib-dynamodb'
 import { AwsError } from 'serverless-outbox/local'
 import { beforeAll, beforeEach, describe, expect, it, onTestFinished, vi } from 'vitest'
@@ -101,6 +102,19 @@ describe('once the stack is gone', () => {
     expect(out).toContain(
       `\`outbox list --status dead --table ${tableName}\`, fix the cause, then \`outbox redrive --all --stack <stack>\``,
     )
+  })
+
+  it("says if the table may not be an outbox's", async () => {
+    await documents.send(
+      new CreateTableCommand({
+        TableName: 'other',
+        BillingMode: 'PAY_PER_REQUEST',
+        KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
+        AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'S' }],
+      }),
+    )
+    const { error } = await runCli(['history', 'Thing/ada', '--table', 'other'])
+    expect(error).toContain("The table other lacks the index outbox-by-owner, so it may not be an outbox's")
   })
 
   it('prints nothing if the role may not read the key names', async () => {

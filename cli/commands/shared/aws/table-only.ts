@@ -3,8 +3,10 @@
 import { DescribeTableCommand, DescribeTimeToLiveCommand } from '@aws-sdk/client-dynamodb'
 import { OWN_TTL_ATTRIBUTE } from '../../../../lib/environment.js'
 import { isNotFound } from '../../../../lib/errors.js'
+import { OWNER_INDEX } from '../../../../lib/store/layout.js'
 import { CliError } from '../../errors.js'
-import { shellWord } from '../../text.js'
+import type { Terminal } from '../../terminal.js'
+import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from './clients.js'
 import type { OutboxResources } from './find-outbox.js'
 import { tableKeyNames } from './table-keys.js'
@@ -18,6 +20,7 @@ import { tableKeyNames } from './table-keys.js'
 export async function readOutboxOfTable(
   { dynamodb }: AwsClients,
   tableName: string,
+  terminal: Pick<Terminal, 'error'>,
   name: string = tableName,
 ): Promise<OutboxResources> {
   const described = await dynamodb
@@ -29,6 +32,13 @@ export async function readOutboxOfTable(
   if (partitionKey === undefined)
     throw new CliError(
       `There is no table ${shellWord(tableName)} here: check --table and --region, and the account of your credentials`,
+    )
+  // This is no error, because an app's own table can keep its rows after the outbox and its index were removed.
+  if (!described?.Table?.GlobalSecondaryIndexes?.some(({ IndexName }) => IndexName === OWNER_INDEX))
+    terminal.error(
+      printable(
+        `The table ${shellWord(tableName)} lacks the index ${OWNER_INDEX}, so it may not be an outbox's: check --table`,
+      ),
     )
   const keys = sortKey === undefined ? { partitionKey } : { partitionKey, sortKey }
   return { name, tableName, keys, ttlAttribute: OWN_TTL_ATTRIBUTE, environment: {} }
