@@ -242,7 +242,7 @@ export interface Flow<Event = FlowEvent> {
 export interface SearchAnswer {
   /** The event with that ID, or the first one with that correlation ID. */
   readonly eventId: string | null
-  /** One for each outbox, if the text names an aggregate. */
+  /** One for each outbox and each aggregate that the text names. */
   readonly histories: readonly History[]
   /** The aggregate's remembered events, as they were just before the histories were read. */
   readonly lines: readonly EventLine[]

@@ -57,28 +57,33 @@ function liveEvent(
 ): LiveEvent {
   if (now === undefined) return event
   const hasMoved = now.status !== before?.status && now.status !== event.status
+  const searched = event.consumers.map((outcome) => {
+    const [earlier, handling] = [before, now].map((line) =>
+      line?.consumers.find(({ consumer }) => consumer === outcome.name),
+    )
+    if (handling !== undefined) return betterOf(outcome, earlier, handling)
+    return hasMoved && outcome.state === 'waiting' ? notArrived(outcome, now.status) : outcome
+  })
+  const others = now.consumers.filter(
+    ({ consumer }) => !event.consumers.some(({ name }) => name === consumer),
+  )
   return {
     ...event,
     ...(hasMoved && { status: now.status, note: null }),
-    consumers: event.consumers.map((outcome) => {
-      const [earlier, handling] = [before, now].map((line) =>
-        line?.consumers.find(({ consumer }) => consumer === outcome.name),
-      )
-      if (handling !== undefined) return betterOf(outcome, earlier, handling)
-      return hasMoved && outcome.state === 'waiting' ? notArrived(outcome, now.status) : outcome
-    }),
+    consumers: [...searched, ...others],
   }
 }
 
-/** The search knows more about the past, unless it has no inbox to go by. Nothing undoes `handled`. */
+/** Shows what the list shows. But a duplicate does not undo `handled`, and the search knows more about a dead letter. */
 function betterOf(
   outcome: ConsumerOutcome,
   earlier: HandlingLine | undefined,
   handling: HandlingLine,
 ): ConsumerOutcome | HandlingLine {
   const hasChanged = handling.state !== earlier?.state || handling.note !== earlier.note
-  const knowsMore = outcome.state === 'unknown' && handling.state !== 'unknown'
-  return outcome.state !== 'handled' && (hasChanged || knowsMore) ? handling : outcome
+  if (outcome.state === 'handled') return handling.state === 'lostWrite' ? handling : outcome
+  const isDeadLetter = handling.state === 'gaveUp' && ['dead', 'dropped'].includes(outcome.state)
+  return hasChanged || !(isDeadLetter || handling.state === 'unknown') ? handling : outcome
 }
 
 const IN_OUTBOX: readonly EventStatus[] = ['pending', 'retrying', 'scheduled', 'dead']

@@ -11,7 +11,7 @@ import { eventLine, type Journeys } from './watch/journeys.js'
 
 /**
  * Finds a remembered event by its ID or correlation ID, and an aggregate as `outbox history` does. A text can be both,
- * because users may choose their correlation IDs.
+ * because users may choose their correlation IDs. An aggregate's ID is enough if the console remembers one of its events.
  *
  * @param now the local cloud's time, in milliseconds since the epoch
  * @throws ActionRefused if the text is neither
@@ -24,21 +24,23 @@ export async function search(
   now: number,
 ): Promise<SearchAnswer> {
   const [eventId] = spellingsOf(text.trim()).flatMap((id) => findEventId({ journeys, outboxes }, id) ?? [])
-  const given = parseAggregate(text)
-  if (given === undefined) {
+  const named = [...findAggregates(journeys, text), ...parseAggregate(text)]
+  if (named.length === 0) {
+    if (text !== text.trim()) return search(clients, { journeys, outboxes }, text.trim(), now)
     if (eventId !== undefined) return { eventId, histories: [], lines: [] }
     throw new ActionRefused(
-      'The console remembers no event with this ID or correlation ID. To find an aggregate, write <Type>/<id>, such as Order/42.',
+      'The console remembers no event or aggregate with this ID. To find an older aggregate, write <Type>/<id>, such as Order/42.',
     )
   }
   const histories: History[] = []
   const lines: EventLine[] = []
   // One at a time, because outboxes can share a consumer, and a reader hides its dead letters from others.
-  for (const { outbox } of outboxes) {
-    const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
-    lines.push(...linesOf(journeys, `${aggregate.aggregateType}/${aggregate.aggregateId}`))
-    histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
-  }
+  for (const { outbox } of outboxes)
+    for (const given of named) {
+      const aggregate = await resolveAggregate(clients, outbox, given, { error: () => undefined })
+      lines.push(...linesOf(journeys, `${aggregate.aggregateType}/${aggregate.aggregateId}`))
+      histories.push(await readHistory(clients, outbox, { aggregate, limit: DEFAULT_LIMIT }, now))
+    }
   // Spaces around the text usually come from pasting. But they can be part of an ID, so the exact text goes first.
   if (text !== text.trim() && histories.every((history) => history.events.length === 0))
     return search(clients, { journeys, outboxes }, text.trim(), now)
@@ -67,10 +69,19 @@ function findEventId(
   return event?.eventId
 }
 
-function parseAggregate(text: string): AggregateName | undefined {
+/** The remembered aggregates with this ID. Several types can have it. */
+function findAggregates(journeys: Journeys, id: string): AggregateName[] {
+  const types = journeys
+    .withRows()
+    .flatMap(({ row: { identity } }) => (identity.aggregateId === id ? identity.aggregateType : []))
+  return [...new Set(types)].map((aggregateType) => ({ aggregateType, aggregateId: id }))
+}
+
+/** Empty unless the text has the form `<Type>/<id>`. */
+function parseAggregate(text: string): AggregateName[] {
   try {
-    return aggregateArgument(text)
+    return [aggregateArgument(text)]
   } catch {
-    return undefined
+    return []
   }
 }

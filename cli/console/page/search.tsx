@@ -1,5 +1,5 @@
 import type { JSX, TargetedSubmitEvent } from 'preact'
-import { useRef, useState } from 'preact/hooks'
+import { useEffect, useRef, useState } from 'preact/hooks'
 import { type History, noEventsText, stateText, versionLabel } from '../../commands/history/history.js'
 import type { EventLine, SearchAnswer } from '../console-state.js'
 import { type LiveEvent, liveHistory } from '../live-history.js'
@@ -9,33 +9,45 @@ import { STATE_TEXT } from './labels.js'
 interface SearchProps {
   /** The newest events, whose aggregates the field suggests. */
   readonly lines: readonly EventLine[]
+  /** Whether EventBridge is cut off, so that a search cannot find the consumers. */
+  readonly isCut: boolean
+  readonly openedId: string | undefined
   readonly open: (eventId: string) => void
-  /** Closes the opened event, which would otherwise look like the answer to a search that found nothing. */
+  /** Closes an opened event that the search has not found, because it would look like a part of the answer. */
   readonly close: () => void
 }
 
 /** Opens the flow of an event ID or a correlation ID. For an aggregate, it shows what `outbox history` prints. */
-export function Search({ lines, open, close }: SearchProps): JSX.Element {
+export function Search({ lines, isCut, openedId, open, close }: SearchProps): JSX.Element {
   const [answer, setAnswer] = useState<SearchAnswer | string>('')
   const searches = useRef(0)
-  const search = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
-    event.preventDefault()
-    const text = String(new FormData(event.currentTarget).get('text'))
+  const searchedDuringCut = useRef<string | undefined>(undefined)
+  /** Returns undefined if a later search has replaced this one. */
+  const show = async (text: string): Promise<SearchAnswer | string | undefined> => {
     searches.current += 1
     const mine = searches.current
+    searchedDuringCut.current = isCut ? text : undefined
     setAnswer('Searching …')
     const found = await fetchAnswer(text)
-    if (mine !== searches.current) return
-    if (typeof found === 'string') {
-      close()
-      return setAnswer(found)
-    }
-    const withEvents = found.histories.filter(({ events }) => events.length > 0)
-    // A correlation ID can look like an aggregate. Its flow must not open beside "Found no events".
-    setAnswer(found.eventId === null ? found : { ...found, histories: withEvents })
-    if (found.eventId !== null) open(found.eventId)
-    else if (withEvents.length === 0) close()
+    if (mine !== searches.current) return undefined
+    setAnswer(typeof found === 'string' ? found : withoutEmptyHistories(found))
+    return found
   }
+  const search = async (event: TargetedSubmitEvent<HTMLFormElement>): Promise<void> => {
+    event.preventDefault()
+    const found = await show(String(new FormData(event.currentTarget).get('text')))
+    if (found === undefined) return
+    if (typeof found === 'string') return close()
+    if (found.eventId !== null) return open(found.eventId)
+    if (!found.histories.some(({ events }) => events.some(({ eventId }) => eventId === openedId))) close()
+  }
+  const clear = (): void => {
+    searchedDuringCut.current = undefined
+    setAnswer('')
+  }
+  useEffect(() => {
+    if (!isCut && searchedDuringCut.current !== undefined) void show(searchedDuringCut.current)
+  }, [isCut])
   return (
     <>
       <form class="search" onSubmit={search}>
@@ -47,7 +59,7 @@ export function Search({ lines, open, close }: SearchProps): JSX.Element {
           placeholder="Order/42, an event ID or a correlation ID"
           autocomplete="off"
           required
-          onInput={({ currentTarget }) => currentTarget.value === '' && setAnswer('')}
+          onInput={({ currentTarget }) => currentTarget.value === '' && clear()}
         />
         <datalist id="aggregates">
           {[...new Set(lines.map(({ aggregate }) => aggregate))].map((aggregate) => (
@@ -64,7 +76,7 @@ export function Search({ lines, open, close }: SearchProps): JSX.Element {
         ) : (
           answer.histories.map((history) => (
             <Answer
-              key={history.outbox}
+              key={JSON.stringify([history.outbox, history.aggregateType, history.aggregateId])}
               found={history}
               before={answer.lines}
               isNamed={answer.histories.length > 1}
@@ -75,6 +87,12 @@ export function Search({ lines, open, close }: SearchProps): JSX.Element {
       </div>
     </>
   )
+}
+
+/** A correlation ID or a bare ID can look like an aggregate. What was found must not stand beside "Found no events". */
+function withoutEmptyHistories(found: SearchAnswer): SearchAnswer {
+  const histories = found.histories.filter(({ events }) => events.length > 0)
+  return found.eventId === null && histories.length === 0 ? found : { ...found, histories }
 }
 
 /** The answer, or a message that says what went wrong. Never rejects. */
@@ -104,7 +122,11 @@ function Answer({ found, before, isNamed, open }: AnswerProps): JSX.Element {
   const history = liveHistory(found, { before, now })
   return (
     <>
-      {isNamed && <h3>{history.outbox}</h3>}
+      {isNamed && (
+        <h3>
+          {aggregate} in {history.outbox}
+        </h3>
+      )}
       {history.events.length === 0 && !history.hasNewer && <p class="empty">{noEventsText(found)}</p>}
       {history.events.map((event) => (
         <Event key={event.eventId} event={event} open={open} />

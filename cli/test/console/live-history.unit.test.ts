@@ -64,10 +64,23 @@ it.each<[ConsumerOutcome['state'], HandlingLine['state'], string]>([
   ['unknown', 'handled', 'handled seen'],
   ['unknown', 'failing', 'failing seen'],
   ['unknown', 'unknown', 'unknown found'],
+  ['notHandled', 'failing', 'failing seen'],
+  ['notHandled', 'waiting', 'waiting seen'],
+  ['handled', 'lostWrite', 'lostWrite seen'],
   ['dropped', 'gaveUp', 'dropped found'],
 ])('if the search says %s and the flow says %s, the result says: %s', (found, seen, expected) => {
   const same = line('published', seen)
   expect(shown(searched('published', found), same, same)).toContain(expected)
+})
+
+it('shows a consumer that the list has, although the search has not found it', () => {
+  const now = line('published', undefined, {
+    consumers: [{ consumer: 'Sms', state: 'failing', note: 'seen' }],
+  })
+  expect(shown(searched('published', 'handled'), now, now).slice(1)).toEqual([
+    'handled found',
+    'failing seen',
+  ])
 })
 
 it('an event that the inbox has stays handled while a duplicate arrives', () => {

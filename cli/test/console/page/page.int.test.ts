@@ -104,7 +104,7 @@ it('shows how an order goes from the table to its consumers', async () => {
 
 it('finds what happened to an order, and says when the text names no aggregate', async () => {
   await search('42')
-  await history().getByText('To find an aggregate, write <Type>/<id>, such as Order/42.').waitFor()
+  await history().getByText('To find an older aggregate, write <Type>/<id>, such as Order/42.').waitFor()
   await expect.poll(() => complaints.splice(0)).toEqual([expect.stringContaining('status of 400')])
   await search(await newest().locator('.aggregate').innerText())
   await history().getByText('OrderPlaced').waitFor()
@@ -120,6 +120,20 @@ it('finds an aggregate that was pasted with spaces around it', async () => {
   await search(` ${await newest().locator('.aggregate').innerText()} `)
   await history().getByText('Searching').waitFor({ state: 'detached' })
   expect(await history().innerText()).toContain('OrderPlaced')
+})
+
+it("finds an aggregate by its bare ID, and closes another order's event", async () => {
+  const panel = page.getByRole('region', { name: 'OrderPlaced' })
+  const [, id = ''] = (await newest().locator('.aggregate').innerText()).split('/')
+  await button('Place an order').click()
+  await newest()
+    .filter({ hasNotText: id, hasText: /audit handled/ })
+    .getByRole('button')
+    .click()
+  await panel.waitFor()
+  await search(id)
+  await panel.waitFor({ state: 'detached' })
+  expect(await history().locator('article').innerText()).toMatch(/OrderPlaced.*audit\s+handled/s)
 })
 
 it('closes the opened event if a search finds nothing', async () => {
@@ -152,9 +166,15 @@ it('shows the waiting events and their age during an outage, and their delivery 
     .getByText(/the oldest has waited \d+ min/)
     .waitFor()
   await stage('Event bus').getByText('EventBridge is cut off').waitFor()
+  await search(await newest().locator('.aggregate').innerText())
+  await history().locator('.gap').waitFor()
 
   await button('Restore EventBridge').click()
   await advance('15 min')
+  await history()
+    .filter({ hasText: /published.*audit\s*handled/ })
+    .waitFor()
+  expect(await history().locator('.gap').allInnerTexts()).toEqual([])
   await stage('Table').getByText('nothing waits to be sent').waitFor()
   await newest()
     .filter({ hasText: /published.*audit handled/ })
