@@ -18,6 +18,7 @@ export function oncePerStage<Value>(compute: (all: IConstruct[]) => Value): (con
   return (construct) => answerFor(Stage.of(construct) ?? construct.node.root)
 }
 
-function constructsIn(scope: IConstruct): IConstruct[] {
+/** Without the stages inside it, which the CDK synthesises by themselves. */
+export function constructsIn(scope: IConstruct): IConstruct[] {
   return [scope, ...scope.node.children.filter((child) => !Stage.isStage(child)).flatMap(constructsIn)]
 }

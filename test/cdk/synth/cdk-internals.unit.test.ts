@@ -18,6 +18,7 @@ import { Bucket } from 'aws-cdk-lib/aws-s3'
 import { CfnQueue, Queue, QueuePolicy } from 'aws-cdk-lib/aws-sqs'
 import { expect, it } from 'vitest'
 import {
+  beforeReferences,
   beforeTemplate,
   defaultPolicyOf,
   emptyingRole,
@@ -26,6 +27,7 @@ import {
   onOverflowPolicy,
   propertyOverrides,
   queuePolicyOf,
+  referencesOf,
   renderResource,
   replaceAttribute,
   unwrapReference,
@@ -89,6 +91,30 @@ it('can change a template just before it is written, without validation too', ()
   beforeTemplate(queue, 'Hook', () => queue.addPropertyOverride('DelaySeconds', 1))
   const { template } = app.synth({ skipValidation: true }).getStackByName('Shop')
   expect(template.Resources.Queue.Properties).toEqual({ DelaySeconds: 1 })
+})
+
+it("can add a reference after the aspects, and sees the app's dependencies by then", () => {
+  const { app, stack, queue } = setUp()
+  const team = new Stack(app, 'Team')
+  const [first, second] = [new CfnQueue(team, 'First'), new CfnQueue(team, 'Second')]
+  Aspects.of(second).add({ visit: () => second.node.addDependency(first) })
+  const seen: unknown[] = []
+  const run = (): void => {
+    seen.push(second.obtainDependencies().includes(first), team.dependencies.length)
+    second.addPropertyOverride('QueueName', queue.ref)
+  }
+  Aspects.of(app).add({ visit: (construct) => construct === app && beforeReferences(app, run) })
+  app.synth()
+  expect(seen).toEqual([true, 0])
+  expect(team.dependencies.includes(stack)).toBe(true)
+})
+
+it('finds what a resource refers to, and passes over an invalid one', () => {
+  const { app, queue } = setUp()
+  const team = new Stack(app, 'Team')
+  const other = new CfnQueue(team, 'Other', { queueName: `${Stack.consumeReference(queue.ref)}-copy` })
+  expect([...new Set(referencesOf(other))].map(({ node }) => node.path)).toEqual([queue.node.path])
+  expect(referencesOf(new CfnQueue(team, 'Invalid', { delaySeconds: 'long' }))).toEqual([])
 })
 
 it("replaces a role's name, also for the policies that are attached to it", () => {
