@@ -2,7 +2,7 @@
 
 import type { ITable } from 'aws-cdk-lib/aws-dynamodb'
 import type { IRole } from 'aws-cdk-lib/aws-iam'
-import { consumersOf, isDeployedWith } from './consumer-registry.js'
+import { consumersOf, findDoubtfulConsumer, isDeployedWith } from './consumer-registry.js'
 import type { NetworkProps } from './function.js'
 import { countPolicies, MAX_POLICIES } from './grants/role-policies.js'
 import { hasUngrantedKey } from './grants/verifiers.js'
@@ -38,7 +38,18 @@ function listRoleReasons(outbox: OperatedOutbox, role: IRole): string[] {
     hasUngrantedKey,
   )
   const policies = countPolicies(role)
+  const doubtful = findDoubtfulConsumer(outbox)
   return [
+    ...(role.node.defaultChild === undefined
+      ? [
+          '`Role.customizeRoles` keeps this app from creating roles, so you must create two more, for the function and its schedule.',
+        ]
+      : []),
+    ...(doubtful === undefined
+      ? []
+      : [
+          `The consumer '${doubtful.node.path}' also fits another outbox with this source and bus name, and its stack attaches a policy to the check's role, so its deployment fails unless it is in this outbox's account. Set \`env\` on both stacks, and synth can tell.`,
+        ]),
     ...(encrypted === undefined
       ? []
       : [

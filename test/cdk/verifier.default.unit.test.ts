@@ -256,6 +256,40 @@ it("synth asks if the consumers' stacks would take the role over IAM's quota", (
   expect(template).toThrow(new RegExp(`${QUESTION}.*needs 21 managed policies`))
 })
 
+it.each([true, false])('asks only if `Role.customizeRoles` prevents new roles (%s)', (preventSynthesis) => {
+  const app = new App()
+  Role.customizeRoles(app, { preventSynthesis })
+  const shop = new Stack(app, 'Shop')
+  new TransactionalOutbox(shop, 'Outbox', { source: 'shop', monitoring: {}, ...onNamedBus(shop) })
+  addByName(new Stack(app, 'Team'))
+  if (preventSynthesis) expect(() => app.synth()).toThrow(new RegExp(`${QUESTION}.*customizeRoles.*two more`))
+  else expect(alarmsOf(Template.fromStack(shop)).has('events-missing')).toBe(true)
+})
+
+describe('with a copy of the service on a bus of the same name', () => {
+  function synth(envOfCopy?: typeof env, verify?: boolean): Template {
+    const { app, addConsumer, template } = setUp((stack) => ({ ...onNamedBus(stack), verify }))
+    addConsumer()
+    const copy = new Stack(app, 'Dev', { env: envOfCopy })
+    const eventBus = EventBus.fromEventBusName(copy, 'OutboxBus', 'orders')
+    new TransactionalOutbox(copy, 'Outbox', { source: 'shop', monitoring: {}, verify, eventBus })
+    addByName(copy)
+    return template()
+  }
+
+  it('synth asks if only one has `env`, because the copy may be for another account', () => {
+    expect(() => synth()).toThrow(new RegExp(`${QUESTION}.*'Dev/Mail' also fits another outbox.*Set \`env\``))
+  })
+
+  it('takes `true` for an answer', () => {
+    expect(Object.keys(synth(undefined, true).findResources(POLICY))).toHaveLength(2)
+  })
+
+  it("asks nothing once both have `env`, and has no policy for the other account's role", () => {
+    expect(Object.keys(synth({ ...env, account: '444455556666' }).findResources(POLICY))).toHaveLength(1)
+  })
+})
+
 it.each(['Shop', 'Team'])(
   "keeps the order of an outbox's stack that refers to its consumer's (%s first)",
   (first) => {
