@@ -3,7 +3,7 @@
 
 import type { MatchedEvent } from '../commands/shared/aws/pattern-match.js'
 import { type Subscription, wantsNow } from '../commands/shared/deployment/expected-delivery.js'
-import { FirstRows } from '../commands/verify/new-types.js'
+import { FirstRows, LOOK_BACK_MS } from '../commands/verify/new-types.js'
 import { type Checkpoint, MAX_TYPES_CHARACTERS } from './checkpoint.js'
 
 type Stored = NonNullable<Checkpoint['types']>
@@ -27,14 +27,29 @@ export class SeenTypes {
     this.#since = Math.max(this.#since, until)
   }
 
-  /** The rows before the release must have been added. If none of that time was read, any type may have flowed. */
-  isNew(event: MatchedEvent, releasedAt: number): boolean {
-    return this.#since < releasedAt && !this.rows.hasRowBefore(event, releasedAt)
+  /** The table may have unread rows before this time. Undefined if it has none, or if reading them would be of no use. */
+  get unreadUntil(): number | undefined {
+    return this.#since === 0 || this.#since === TOO_MANY.since ? undefined : this.#since
+  }
+
+  noteAllRead(): void {
+    this.#since = 0
+  }
+
+  /**
+   * The rows before the release must have been added. If too little of that time was read, any type may have flowed.
+   *
+   * @param lookBack may read the rows before `unreadUntil`
+   */
+  async isNew(event: MatchedEvent, releasedAt: number, lookBack: () => Promise<void>): Promise<boolean> {
+    if (this.rows.hasRowBefore(event, releasedAt)) return false
+    await lookBack()
+    return this.#since <= releasedAt - LOOK_BACK_MS && !this.rows.hasRowBefore(event, releasedAt)
   }
 
   /**
    * A run between the deployments of a writer and its consumer settles the new type's events as unwanted. This returns
-   * when the first such event was published, or Infinity.
+   * when the first such event may have been published, or Infinity.
    *
    * @param lastReadAt when a run last read the consumers' deployments
    */
@@ -44,7 +59,10 @@ export class SeenTypes {
       for (const { releasedAt, settledAt = 0 } of subscription.periods) {
         if (releasedAt === undefined || settledAt < lastReadAt) continue
         for (const [source, type, publishedAt] of this.rows.list())
-          if (this.isNew({ source, type }, releasedAt) && wantsNow(subscription, { source, type }) !== 'no')
+          if (
+            !this.rows.hasRowBefore({ source, type }, releasedAt) &&
+            wantsNow(subscription, { source, type }) !== 'no'
+          )
             first = Math.min(first, publishedAt)
       }
     return first

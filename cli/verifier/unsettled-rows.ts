@@ -5,12 +5,12 @@
 // one short slice of time after another. When the run's time is up, the checkpoint can move to the end of the last whole
 // slice. All slices go to one reconciler, because a queued message must not excuse a lost event in each of them.
 
-import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { rowKey } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
 import type { Deployment } from '../commands/shared/deployment/deployment.js'
 import { findQuietUntil } from '../commands/shared/rows/published-keys.js'
 import {
+  isSmallTable,
   type PublishedEvent,
   publishedRows,
   readRetentionPeriods,
@@ -28,8 +28,6 @@ const SLICE_EVENTS = 20_000
 const SLICE_GROWTH = 8
 /** A busy time can follow a quiet one, and a slice that is cut short is wasted. */
 const LONGEST_SLICE_MS = 3_600_000
-/** A scan cannot be continued by the next run, so it must be sure to end in time. */
-const MAX_SCANNED = { items: 500_000, bytes: 1e9, secondsOfCapacity: 120 } as const
 /** The rest of the function's 15 minutes is for waiting for the consumers, and for saving. */
 const READING_MS = 12 * 60_000
 /** Rows are read again during a backlog, and judging its open events takes longer. */
@@ -106,6 +104,24 @@ export class UnsettledRows {
       )
   }
 
+  /**
+   * Adds the rows from before the check's start to `types`, if the table is small enough.
+   * @throws CliError, the SDK's error
+   */
+  async lookBack(deployment: Deployment): Promise<void> {
+    const { types, startedAt, clock } = this.plan
+    const until = types.unreadUntil
+    if (until === undefined) return
+    if (await isSmallTable(deployment)) {
+      const rollbacks = await readRollbacks(deployment, clock.now())
+      for await (const page of (await publishedRows(deployment, { since: 0, until, clock })).pages()) {
+        if (clock.now() > startedAt + READING_MS) return
+        types.rows.addPage(page, rollbacks)
+      }
+    } else if ((await readRetentionPeriods(deployment, clock.now())).some(({ from }) => from < until)) return
+    types.noteAllRead()
+  }
+
   /** Moves the cursor up to `until`. */
   async *#readSlices(
     deployment: Deployment,
@@ -157,15 +173,4 @@ export class UnsettledRows {
       if (events < SLICE_EVENTS) length = Math.min(length * SLICE_GROWTH, LONGEST_SLICE_MS)
     }
   }
-}
-
-async function isSmallTable({ table }: Deployment): Promise<boolean> {
-  const { ItemCount = 0, TableSizeBytes = 0, ProvisionedThroughput } = await table()
-  // An on-demand table reports a capacity of 0.
-  const bytesPerSecond =
-    (ProvisionedThroughput?.ReadCapacityUnits || Number.POSITIVE_INFINITY) * READ_UNIT_BYTES
-  return (
-    ItemCount <= MAX_SCANNED.items &&
-    TableSizeBytes <= Math.min(MAX_SCANNED.bytes, bytesPerSecond * MAX_SCANNED.secondsOfCapacity)
-  )
 }

@@ -8,12 +8,12 @@ import { goOnIfDenied } from '../denied-reads.js'
 import type { MatchedEvent } from '../shared/aws/pattern-match.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import { isRolledBack } from '../shared/deployment/stack-history.js'
-import { type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
-import type { Span } from '../shared/rows/retention-periods.js'
+import { isSmallTable, type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
+import { joined, type Span } from '../shared/rows/retention-periods.js'
 import type { VerifyContext } from './options.js'
 
-/** Without the hourly check, a type is new if it has no row in at least this time before the release. */
-const LOOK_BACK_MS = 86_400_000
+/** A small table is read whole. In a large one, a type is new if it has no row in at least this time before the release. */
+export const LOOK_BACK_MS = 86_400_000
 
 /** Whether no event of this source and type was published before the release began. */
 export type IsNewType = (event: MatchedEvent, releasedAt: number) => Promise<boolean>
@@ -64,11 +64,22 @@ export function searchForNewTypes(context: VerifyContext, deployment: Deployment
   const readSeen = once(() => readSeenTypes(context).catch(goOnIfDenied))
 
   /** Each step reads one more page of the rows before the release. */
-  async function* search(releasedAt: number, firstRows: FirstRows, from: number): AsyncGenerator<void> {
-    if (from >= releasedAt) return
-    const rows = await publishedRows(deployment, { since: from, until: releasedAt - 1, clock: context.clock })
-    const rollbacks = await readRollbacks(deployment, context.clock.now())
-    for await (const page of rows.pages()) yield firstRows.addPage(page, rollbacks)
+  async function* search(releasedAt: number, firstRows: FirstRows): AsyncGenerator<void> {
+    const { clock } = context
+    const seen = await readSeen()
+    const lookBack = Math.min(seen ? releasedAt : since, releasedAt - LOOK_BACK_MS)
+    const unread = [
+      { from: seen?.until ?? releasedAt, to: releasedAt - 1 },
+      {
+        from: (await isSmallTable(deployment)) ? 0 : lookBack,
+        to: Math.min(seen?.since ?? releasedAt, releasedAt) - 1,
+      },
+    ]
+    for (const { from, to } of joined(unread.filter(({ from, to }) => from <= to))) {
+      const rows = await publishedRows(deployment, { since: from, until: to, clock })
+      const rollbacks = await readRollbacks(deployment, clock.now())
+      for await (const page of rows.pages()) yield firstRows.addPage(page, rollbacks)
+    }
   }
 
   const searches = new Map<number, { firstRows: FirstRows; steps: AsyncGenerator<void> }>()
@@ -77,8 +88,7 @@ export function searchForNewTypes(context: VerifyContext, deployment: Deployment
     let started = searches.get(releasedAt)
     if (started === undefined) {
       const known = new FirstRows(seen?.firstRows)
-      const from = seen && seen.since < releasedAt ? seen.until : Math.min(since, releasedAt - LOOK_BACK_MS)
-      started = { firstRows: known, steps: search(releasedAt, known, from) }
+      started = { firstRows: known, steps: search(releasedAt, known) }
       searches.set(releasedAt, started)
     }
     const { firstRows, steps } = started

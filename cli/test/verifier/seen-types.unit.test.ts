@@ -1,36 +1,57 @@
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { SeenTypes } from '../../verifier/seen-types.js'
 
+const HOUR = 3_600_000
 const PLACED = { source: 'shop', type: 'Placed' }
-const row = (publishedAt: number, eventType = 'Placed') =>
-  ({ source: 'shop', eventType, publishedAt }) as never
+const row = (hour: number, eventType = 'Placed') =>
+  ({ source: 'shop', eventType, publishedAt: hour * HOUR }) as never
+const span = (from: number, to: number) => ({ from: from * HOUR, to: to * HOUR })
+const reload = (types: SeenTypes) => new SeenTypes(JSON.parse(JSON.stringify(types.toStored())), 900 * HOUR)
 
-/** What the next run knows after one that began to read at 100. */
+/** What the next run knows after one that began to read at hour 100. */
 function afterRun(rows: never[], rollbacks: { from: number; to: number }[] = []): SeenTypes {
-  const types = new SeenTypes(undefined, 100)
+  const types = new SeenTypes(undefined, 100 * HOUR)
   types.rows.addPage(rows, rollbacks)
-  return new SeenTypes(JSON.parse(JSON.stringify(types.toStored())), 900)
+  return reload(types)
 }
 
-it('a type is new for a release that began no later than its first row', () => {
+/** By default, the table is too large to look back. */
+const isNew = (types: SeenTypes, hour: number, event = PLACED, lookBack = async () => {}) =>
+  types.isNew(event, hour * HOUR, lookBack)
+
+it('a type is new for a release that began no later than its first row', async () => {
   const types = afterRun([row(300), row(200), row(400)])
-  expect([200, 201].map((at) => types.isNew(PLACED, at))).toEqual([true, false])
-  expect(types.isNew({ ...PLACED, source: 'bank' }, 500)).toBe(true)
+  expect([await isNew(types, 200), await isNew(types, 201)]).toEqual([true, false])
+  expect(await isNew(types, 500, { ...PLACED, source: 'bank' })).toBe(true)
 })
 
-it('a row from a deployment that was rolled back does not make a type flow', () => {
-  expect(afterRun([row(200), row(400)], [{ from: 150, to: 250 }]).isNew(PLACED, 300)).toBe(true)
+it('a row from a deployment that was rolled back does not make a type flow', async () => {
+  expect(await isNew(afterRun([row(200), row(400)], [span(150, 250)]), 300)).toBe(true)
 })
 
-it('no type is new for a release before which the check has read nothing', () => {
+it('no type is new for a release before which the check has read less than a day', async () => {
   const types = afterRun([])
-  expect([100, 101].map((at) => types.isNew(PLACED, at))).toEqual([false, true])
-  types.passOver(500)
-  expect(types.isNew(PLACED, 400)).toBe(false)
+  expect([await isNew(types, 123), await isNew(types, 124)]).toEqual([false, true])
+  types.passOver(500 * HOUR)
+  expect(await isNew(types, 400)).toBe(false)
 })
 
-it('no type is new once there are too many to store', () => {
+it("the rows from before the check's start decide, and are needed only for a type without a known row", async () => {
+  const types = afterRun([row(100, 'Sent')])
+  const lookBack = vi.fn(async () => {
+    types.rows.addPage([row(5)], [])
+    types.noteAllRead()
+  })
+  expect(await isNew(types, 101, { ...PLACED, type: 'Sent' }, lookBack)).toBe(false)
+  expect(lookBack).not.toHaveBeenCalled()
+  expect(await isNew(types, 200, PLACED, lookBack)).toBe(false)
+  expect(await isNew(reload(types), 101, { ...PLACED, type: 'Paid' })).toBe(true)
+  expect(reload(types).unreadUntil).toBeUndefined()
+})
+
+it('no type is new once there are too many to store', async () => {
   const types = afterRun(Array.from({ length: 5_000 }, (_, at) => row(200, `Type${at}`)))
   expect(types.toStored().firstRows).toEqual([])
-  expect(types.isNew({ ...PLACED, type: 'Type7' }, 1_000)).toBe(false)
+  expect(types.unreadUntil).toBeUndefined()
+  expect(await isNew(types, 1_000, { ...PLACED, type: 'Type7' })).toBe(false)
 })
