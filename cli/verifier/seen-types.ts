@@ -2,9 +2,10 @@
 // (`commands/verify/new-types.ts`). This file reads nothing.
 
 import type { MatchedEvent } from '../commands/shared/aws/pattern-match.js'
+import type { AwaitedRelease } from '../commands/shared/deployment/announcements.js'
 import { type Subscription, wantsNow } from '../commands/shared/deployment/expected-delivery.js'
 import { FirstRows, LOOK_BACK_MS } from '../commands/verify/new-types.js'
-import { type Checkpoint, MAX_TYPES_CHARACTERS } from './checkpoint.js'
+import { type Checkpoint, type FirstRow, MAX_TYPES_CHARACTERS } from './checkpoint.js'
 
 type Stored = NonNullable<Checkpoint['types']>
 
@@ -66,6 +67,21 @@ export class SeenTypes {
             first = Math.min(first, publishedAt)
       }
     return first
+  }
+
+  /** The types that a consumer may be owed once its stack is deployed, if their first row is older than `until`. */
+  async listNew(
+    awaited: readonly AwaitedRelease[],
+    until: number,
+    lookBack: () => Promise<void>,
+  ): Promise<FirstRow[]> {
+    const found = new Set<FirstRow>()
+    for (const { releasedAt } of awaited)
+      for (const row of this.rows.list()) {
+        const [source, type, publishedAt] = row
+        if (publishedAt < until && (await this.isNew({ source, type }, releasedAt, lookBack))) found.add(row)
+      }
+    return [...found]
   }
 
   toStored(): Stored {

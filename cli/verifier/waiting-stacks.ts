@@ -1,5 +1,6 @@
 // A consumer's stack gives the check its rights, and can be deployed days after the outbox's. That is no failure: the
-// check passes over such a stack, and goes back to its events once it may read them.
+// check passes over such a stack, and goes back to its events once it may read them. Only a stack that stays closed for
+// half of the `retention` fails the runs, so that the alarm comes while those events still have their rows.
 
 import { DescribeStackEventsCommand, ListStackResourcesCommand } from '@aws-sdk/client-cloudformation'
 import { paginate } from '../../lib/aws/paginate.js'
@@ -7,6 +8,7 @@ import { VERIFIER_GRANT_ID } from '../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../lib/environment.js'
 import { isDenied } from '../commands/errors.js'
 import { parseNamedStacks } from '../commands/shared/deployment/named-stacks.js'
+import { parseRetention } from '../commands/shared/rows/retention-periods.js'
 import type { VerifyContext } from '../commands/verify/options.js'
 
 type Context = Pick<VerifyContext, 'clients' | 'outbox'>
@@ -24,6 +26,16 @@ export async function findWaitingStacks({ clients, outbox }: Context): Promise<s
     if (isClosed && !(await hasPolicy(clients, StackName).catch(() => true))) waiting.push(StackName)
   }
   return waiting
+}
+
+/** @param waitingSince by stack, the time since which it was passed over */
+export function listOverdueStacks(
+  { environment }: Pick<Context['outbox'], 'environment'>,
+  waitingSince: Readonly<Record<string, number>>,
+  now: number,
+): string[] {
+  const limit = (parseRetention(environment) ?? 0) / 2
+  return Object.entries(waitingSince).flatMap(([stack, since]) => (now - since > limit ? stack : []))
 }
 
 /** The outbox's stack gives the right to read these events. They come newest first. */

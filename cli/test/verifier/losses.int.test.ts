@@ -105,6 +105,18 @@ it("a wrapper that drops the handler's response", async () => {
   await expectOneResendToRepair({ Gifts: ['fine', 'failed'], Mail: ['failed'] })
 })
 
+it("a new type whose consumer's stack is not deployed for hours", async () => {
+  const release = assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Shipped'] }, CALENDAR])
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Shipped', 'stranded', 1))
+  await cloud.clock.skip('2h')
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: false })
+  expect(cloud.logLines(VERIFIER).join('\n')).toContain('a new type: Shipped since')
+  await cloud.deploy(release)
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  await expectOneResendToRepair({ Mail: ['stranded'] })
+})
+
 it('without a checkpoint, the command tells a new type by the rows, also by those before its range', async () => {
   const release = assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Placed', 'Paid'] }, CALENDAR])
   await cloud.deploy(release, { stacks: ['Shop'] })

@@ -55,3 +55,9 @@ it('no type is new once there are too many to store', async () => {
   expect(types.unreadUntil).toBeUndefined()
   expect(await isNew(types, 1_000, { ...PLACED, type: 'Type7' })).toBe(false)
 })
+
+it('a stack that is still to be deployed may be owed only the types that began with its release', async () => {
+  const types = afterRun([row(150), row(250), row(210, 'Paid'), row(290, 'Sent')])
+  const awaited = [{ releasedAt: 200 * HOUR }, { releasedAt: 205 * HOUR }]
+  expect(await types.listNew(awaited, 280 * HOUR, async () => {})).toEqual([['shop', 'Paid', 210 * HOUR]])
+})

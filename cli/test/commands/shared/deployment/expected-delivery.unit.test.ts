@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { subscribedText, subscriptionMark } from '../../../../../lib/subscribed-variable.js'
 import type { AwsClients } from '../../../../commands/shared/aws/clients.js'
 import type { OutboxResources } from '../../../../commands/shared/aws/find-outbox.js'
+import { listAwaitedReleases } from '../../../../commands/shared/deployment/announcements.js'
 import { isSamePattern } from '../../../../commands/shared/deployment/deployed-route.js'
 import { createDeployment } from '../../../../commands/shared/deployment/deployment.js'
 import {
@@ -83,7 +84,7 @@ async function setUp(shop: readonly Deployed[], other: readonly Deployed[] = [])
       const expectation = expectedDelivery(subscription, { source: 'shop', type, detail: {}, ...more }, at)
       return expectation.kind === 'earlier' ? expectation.kind : Object.values(expectation).join(' ')
     })
-  return { subscription, expectations }
+  return { timeline, subscription, expectations }
 }
 
 const FIRST: Deployed = [100, [handler(['A']), rule(['A'])]]
@@ -275,6 +276,31 @@ describe('the release that subscribes a consumer to a type begins', () => {
     expect(find('B', 250)?.releasedAt).toBe(releasedAt)
     expect(find('B', 305)).toEqual({ releasedAt: releasedAt ?? 300, before: 299, after: 310 })
     expect([find('B', 199), find('B', 310), find('A', 305), find('C', 305)].filter(Boolean)).toEqual([])
+  })
+
+  const AHEAD: Deployed = [200, [announcing('A', 'B')]]
+
+  it.each<[string, Deployed[], Deployed[], number[]]>([
+    ['until the stack is deployed', [AHEAD], [], [200]],
+    ['after that deployment has failed', [AHEAD], [[300, WITH_B, 'UPDATE_ROLLBACK_COMPLETE']], [200]],
+    ['since the first of several announcements', [AHEAD, [280, [announcing('A', 'C')]]], [], [200]],
+    [
+      'for a consumer that was removed before',
+      [AHEAD],
+      [
+        [120, WITH_B],
+        [140, WITH_B.map(deleted)],
+        [160, [{ ...handler(['A']), PhysicalResourceId: 'New' }, rule(['A'])]],
+      ],
+      [200],
+    ],
+    ['no longer once it is deployed', [AHEAD], [[300, WITH_B]], []],
+    ['no longer once it is taken back', [AHEAD, [220, [announcing('A')]]], [], []],
+    ["not if the consumer's stack is ahead", [[400, [announcing('A')]]], [[300, WITH_B]], []],
+  ])('and is awaited %s', async (_, shop, other, times) => {
+    const { timeline } = await setUp([BEFORE, ...shop], [FIRST, ...other])
+    // The consumer `Other` is in no stack.
+    expect(listAwaitedReleases(timeline).map(({ releasedAt }) => releasedAt)).toEqual([50, ...times])
   })
 
   const ownRule = (Arn: string) => rule(['A'], {}, { Targets: [{ Arn }] }, 'OwnRule')
