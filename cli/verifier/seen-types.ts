@@ -2,7 +2,7 @@
 // (`commands/verify/new-types.ts`). This file reads nothing.
 
 import type { MatchedEvent } from '../commands/shared/aws/pattern-match.js'
-import type { AwaitedRelease } from '../commands/shared/deployment/announcements.js'
+import type { ReleaseStart } from '../commands/shared/deployment/announcements.js'
 import { type Subscription, wantsNow } from '../commands/shared/deployment/expected-delivery.js'
 import { FirstRows, LOOK_BACK_MS } from '../commands/verify/new-types.js'
 import { type Checkpoint, type FirstRow, MAX_TYPES_CHARACTERS } from './checkpoint.js'
@@ -42,10 +42,10 @@ export class SeenTypes {
    *
    * @param lookBack may read the rows before `unreadUntil`
    */
-  async isNew(event: MatchedEvent, releasedAt: number, lookBack: () => Promise<void>): Promise<boolean> {
-    if (this.rows.hasRowBefore(event, releasedAt)) return false
+  async isNew(event: MatchedEvent, release: ReleaseStart, lookBack: () => Promise<void>): Promise<boolean> {
+    if (this.rows.hasRowBefore(event, release)) return false
     await lookBack()
-    return this.#since <= releasedAt - LOOK_BACK_MS && !this.rows.hasRowBefore(event, releasedAt)
+    return this.#since <= release.releasedAt - LOOK_BACK_MS && !this.rows.hasRowBefore(event, release)
   }
 
   /**
@@ -57,29 +57,30 @@ export class SeenTypes {
   findFirstOwed(subscriptions: readonly Subscription[], lastReadAt: number): number {
     let first = Number.POSITIVE_INFINITY
     for (const subscription of subscriptions)
-      for (const { releasedAt, settledAt = 0 } of subscription.periods) {
+      for (const { releasedAt, attempts, settledAt = 0 } of subscription.periods) {
         if (releasedAt === undefined || settledAt < lastReadAt) continue
         for (const [source, type, publishedAt] of this.rows.list())
           if (
-            !this.rows.hasRowBefore({ source, type }, releasedAt) &&
+            !this.rows.hasRowBefore({ source, type }, { releasedAt, attempts }) &&
             wantsNow(subscription, { source, type }) !== 'no'
           )
-            first = Math.min(first, publishedAt)
+            first = Math.min(first, Math.max(publishedAt, releasedAt))
       }
     return first
   }
 
   /** The types that a consumer may be owed once its stack is deployed, if their first row is older than `until`. */
   async listNew(
-    awaited: readonly AwaitedRelease[],
+    awaited: readonly ReleaseStart[],
     until: number,
     lookBack: () => Promise<void>,
   ): Promise<FirstRow[]> {
     const found = new Set<FirstRow>()
-    for (const { releasedAt } of awaited)
+    for (const release of awaited)
       for (const row of this.rows.list()) {
         const [source, type, publishedAt] = row
-        if (publishedAt < until && (await this.isNew({ source, type }, releasedAt, lookBack))) found.add(row)
+        const isDue = release.releasedAt <= publishedAt && publishedAt < until
+        if (isDue && (await this.isNew({ source, type }, release, lookBack))) found.add(row)
       }
     return [...found]
   }

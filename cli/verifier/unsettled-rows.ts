@@ -17,7 +17,7 @@ import {
 } from '../commands/shared/rows/published-rows.js'
 import { expiredSpans, isAllIndexed, type Span } from '../commands/shared/rows/retention-periods.js'
 import { isoTime } from '../commands/text.js'
-import { readRollbacks } from '../commands/verify/new-types.js'
+import { readUndone } from '../commands/verify/new-types.js'
 import type { OpenEvent } from './checkpoint.js'
 import { identify } from './open-events.js'
 import type { SeenTypes } from './seen-types.js'
@@ -113,10 +113,10 @@ export class UnsettledRows {
     const until = types.unreadUntil
     if (until === undefined) return
     if (await isSmallTable(deployment)) {
-      const rollbacks = await readRollbacks(deployment, clock.now())
+      const undone = await readUndone(deployment, clock.now())
       for await (const page of (await publishedRows(deployment, { since: 0, until, clock })).pages()) {
         if (clock.now() > startedAt + READING_MS) return
-        types.rows.addPage(page, rollbacks)
+        types.rows.addPage(page, undone)
       }
     } else if ((await readRetentionPeriods(deployment, clock.now())).some(({ from }) => from < until)) return
     types.noteAllRead()
@@ -132,7 +132,7 @@ export class UnsettledRows {
     const { releases, types, clock } = this.plan
     const read = this.#read
     const periods = await readRetentionPeriods(deployment, clock.now())
-    const rollbacks = await readRollbacks(deployment, clock.now())
+    const undone = await readUndone(deployment, clock.now())
     // No retention is known for the time before the outbox existed, so each slice of it would read the whole index.
     const createdAt = Math.min(...periods.map(({ from }) => from))
     read[cursor] = Math.max(read[cursor], Math.min(createdAt, until))
@@ -163,7 +163,7 @@ export class UnsettledRows {
       for await (const page of rows.pages()) {
         if (clock.now() > deadline) return
         events += page.length
-        types.rows.addPage(page, rollbacks)
+        types.rows.addPage(page, undone)
         // A checkpoint that was held back has missing events after its end.
         yield page.filter((event) => !read.reread.has(identify(event)))
       }

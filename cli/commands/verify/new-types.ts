@@ -6,6 +6,7 @@
 import { type FirstRow, readSeenTypes } from '../../verifier/checkpoint.js'
 import { goOnIfDenied } from '../denied-reads.js'
 import type { MatchedEvent } from '../shared/aws/pattern-match.js'
+import { listReverts, type ReleaseStart } from '../shared/deployment/announcements.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import { isRolledBack } from '../shared/deployment/stack-history.js'
 import { isSmallTable, type PublishedEvent, publishedRows } from '../shared/rows/published-rows.js'
@@ -15,43 +16,66 @@ import type { VerifyContext } from './options.js'
 /** A small table is read whole. In a large one, a type is new if it has no row in at least this time before the release. */
 export const LOOK_BACK_MS = 86_400_000
 
-/** Whether no event of this source and type was published before the release began. */
-export type IsNewType = (event: MatchedEvent, releasedAt: number) => Promise<boolean>
+/** Whether no event of this source and type was published before the release began, except during its earlier attempts. */
+export type IsNewType = (event: MatchedEvent, release: ReleaseStart) => Promise<boolean>
 
+/** The times in which a writer may have been live only for a while. */
+export interface Undone {
+  /** The deployments that have failed. Their rows count for no release. */
+  readonly rollbacks: readonly Span[]
+  /** The releases that a later deployment took back. Their rows don't count when such a release is tried again. */
+  readonly reverts: readonly Span[]
+}
+
+const isIn = (spans: readonly Span[], at: number): boolean =>
+  spans.some(({ from, to }) => from <= at && at <= to)
+
+/** Keeps each type's first row. If that is from a reverted release, it also keeps the first one after the revert. */
 export class FirstRows {
-  readonly #rows: Map<string, FirstRow> = new Map()
+  /** Oldest first. */
+  readonly #rows: Map<string, FirstRow[]>
 
   constructor(known: readonly FirstRow[] = []) {
-    for (const row of known) this.#add(row)
+    this.#rows = Map.groupBy(known, ([source, type]) => `${source}\n${type}`)
   }
 
-  /** @param rollbacks a row of those times does not count, because its writer may have been live only until the rollback */
-  addPage(page: readonly PublishedEvent[], rollbacks: readonly Span[]): void {
-    for (const { source, eventType, publishedAt } of page)
-      if (!rollbacks.some(({ from, to }) => from <= publishedAt && publishedAt <= to))
-        this.#add([source, eventType, publishedAt])
+  addPage(page: readonly PublishedEvent[], { rollbacks, reverts }: Undone): void {
+    for (const { source, eventType, publishedAt } of page) {
+      const key = `${source}\n${eventType}`
+      const rows: FirstRow[] = [...(this.#rows.get(key) ?? []), [source, eventType, publishedAt]]
+      const kept: FirstRow[] = []
+      for (const row of rows.sort((a, b) => a[2] - b[2])) {
+        const last = kept.at(-1)?.[2]
+        const isFirst =
+          last === undefined || reverts.some(({ from, to }) => from <= last && last <= to && to < row[2])
+        if (isFirst && !isIn(rollbacks, row[2])) kept.push(row)
+      }
+      this.#rows.set(key, kept)
+    }
   }
 
-  hasRowBefore({ source = '', type = '' }: MatchedEvent, time: number): boolean {
-    return (this.#rows.get(`${source}\n${type}`)?.[2] ?? time) < time
+  hasRowBefore(
+    { source = '', type = '' }: MatchedEvent,
+    { releasedAt, attempts = [] }: ReleaseStart,
+  ): boolean {
+    const rows = this.#rows.get(`${source}\n${type}`) ?? []
+    return rows.some(([, , at]) => at < releasedAt && !isIn(attempts, at))
   }
 
   list(): FirstRow[] {
-    return [...this.#rows.values()]
-  }
-
-  #add(row: FirstRow): void {
-    const [source, type, publishedAt] = row
-    if (!this.hasRowBefore({ source, type }, publishedAt)) this.#rows.set(`${source}\n${type}`, row)
+    return [...this.#rows.values()].flat()
   }
 }
 
-/** The deployments of the outbox's stack that have failed. @throws the SDK's error */
-export async function readRollbacks({ outbox, history }: Deployment, now: number): Promise<Span[]> {
-  const { deployments } = await history(outbox.stack ?? '', { now })
-  return deployments
-    .filter(isRolledBack)
-    .map(({ startedAt, endedAt = now }) => ({ from: startedAt, to: endedAt }))
+/** @throws the SDK's error */
+export async function readUndone({ outbox, history }: Deployment, now: number): Promise<Undone> {
+  const { deployments, changes } = await history(outbox.stack ?? '', { now })
+  return {
+    rollbacks: deployments
+      .filter(isRolledBack)
+      .map(({ startedAt, endedAt = now }) => ({ from: startedAt, to: endedAt })),
+    reverts: listReverts(changes, outbox.sweeperFunctionName),
+  }
 }
 
 /**
@@ -77,13 +101,14 @@ export function searchForNewTypes(context: VerifyContext, deployment: Deployment
     ]
     for (const { from, to } of joined(unread.filter(({ from, to }) => from <= to))) {
       const rows = await publishedRows(deployment, { since: from, until: to, clock })
-      const rollbacks = await readRollbacks(deployment, clock.now())
-      for await (const page of rows.pages()) yield firstRows.addPage(page, rollbacks)
+      const undone = await readUndone(deployment, clock.now())
+      for await (const page of rows.pages()) yield firstRows.addPage(page, undone)
     }
   }
 
   const searches = new Map<number, { firstRows: FirstRows; steps: AsyncGenerator<void> }>()
-  return async (event, releasedAt) => {
+  return async (event, release) => {
+    const { releasedAt } = release
     const seen = await readSeen()
     let started = searches.get(releasedAt)
     if (started === undefined) {
@@ -92,7 +117,7 @@ export function searchForNewTypes(context: VerifyContext, deployment: Deployment
       searches.set(releasedAt, started)
     }
     const { firstRows, steps } = started
-    while (!firstRows.hasRowBefore(event, releasedAt)) if ((await steps.next()).done) break
-    return !firstRows.hasRowBefore(event, releasedAt)
+    while (!firstRows.hasRowBefore(event, release)) if ((await steps.next()).done) break
+    return !firstRows.hasRowBefore(event, release)
   }
 }

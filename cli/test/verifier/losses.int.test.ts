@@ -117,6 +117,22 @@ it("a new type whose consumer's stack is not deployed for hours", async () => {
   await expectOneResendToRepair({ Mail: ['stranded'] })
 })
 
+it('a new type whose release is reverted by a deployment, and tried again', async () => {
+  const withTypes = (...types: string[]) =>
+    assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Shipped', ...types] }, CALENDAR])
+  const release = withTypes('Returned')
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Returned', 'reverted', 1))
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
+  await cloud.deploy(withTypes())
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Returned', 'retried', 1))
+  await cloud.deploy(release)
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  expect(missingIn(await verify())).toEqual({ Mail: ['retried1'] })
+  await expectOneResendToRepair({ Mail: ['retried'] })
+})
+
 it('without a checkpoint, the command tells a new type by the rows, also by those before its range', async () => {
   const release = assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Placed', 'Paid'] }, CALENDAR])
   await cloud.deploy(release, { stacks: ['Shop'] })

@@ -3,6 +3,7 @@
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { consumerOfMark, marksOf, subscriptionMark } from '../../../../lib/subscribed-variable.js'
+import { type Change, isRolledBack } from './stack-history.js'
 import type { Timeline } from './subscription-periods.js'
 
 type Variables = Readonly<Record<string, string>>
@@ -29,25 +30,64 @@ export class Announcements {
   }
 }
 
-/** A subscription that the outbox's stack has announced, and that no consumer's stack has deployed. */
-export interface AwaitedRelease {
-  /** Milliseconds since the epoch. */
+/** Times are milliseconds since the epoch. */
+export interface ReleaseStart {
   readonly releasedAt: number
+  /** When the release was tried before, and reverted. The rows of those times don't make a type flow. */
+  readonly attempts?: readonly Revert[]
 }
 
-/** Includes the consumers that don't exist yet, and those whose stack is not in the timeline. */
-export function listAwaitedReleases({
-  changes,
-  sweeper,
-}: Pick<Timeline, 'changes' | 'sweeper'>): AwaitedRelease[] {
-  const deployed = new Map<string, string>()
+/** From the start of the deployment that announced a mark, to the end of the one that went back to an earlier state. */
+export interface Revert {
+  readonly from: number
+  readonly to: number
+  readonly mark: string
+}
+
+/** @param changes those of the outbox's stack, newest first */
+export function listReverts(changes: readonly Change[], sweeper: string | undefined): Revert[] {
+  const reverts: Revert[] = []
+  const statesByConsumer = new Map<string, { readonly marks: string[]; readonly from: number }[]>()
+  for (const { physicalId, variables, deployment } of changes.toReversed()) {
+    if (physicalId !== sweeper || variables === undefined || isRolledBack(deployment)) continue
+    const { startedAt: from, endedAt: to = Number.POSITIVE_INFINITY } = deployment
+    const today = Map.groupBy(listMarks(variables).sort(), consumerOfMark)
+    for (const consumer of new Set([...statesByConsumer.keys(), ...today.keys()])) {
+      const marks = today.get(consumer) ?? []
+      const states = statesByConsumer.get(consumer) ?? [{ marks: [], from }]
+      const same = states.findIndex((state) => state.marks.join() === marks.join())
+      if (same < 0) states.push({ marks, from })
+      else
+        for (const left of states.splice(same + 1))
+          reverts.push(...left.marks.map((mark) => ({ mark, from: left.from, to })))
+      statesByConsumer.set(consumer, states)
+    }
+  }
+  return reverts
+}
+
+/** The consumer's reverted releases that had this subscription, or that never reached its stack. */
+export function listAttempts({ changes, reverts }: Timeline, mark: string, releasedAt: number): Revert[] {
+  const wasDeployed = (other: string): boolean =>
+    changes.some(({ variables, wasRolledBack }) => !wasRolledBack && markOf(variables) === other)
+  return reverts
+    .filter((one) => one.to <= releasedAt && consumerOfMark(one.mark) === consumerOfMark(mark))
+    .filter((one) => one.mark === mark || !wasDeployed(one.mark))
+}
+
+/**
+ * The subscriptions that the outbox's stack has announced, and that no consumer's stack has deployed. That includes the
+ * consumers that don't exist yet, and those whose stack is not in the timeline.
+ */
+export function listAwaitedReleases(timeline: Timeline): ReleaseStart[] {
+  const { changes, sweeper } = timeline
+  const deployed = new Map<string, string | undefined>()
   let announced: readonly string[] = []
   let awaited: { readonly mark: string; readonly releasedAt: number }[] = []
   for (const { physicalId, status, variables, deployment, wasRolledBack } of changes) {
     if (wasRolledBack) continue
     if (status.startsWith('DELETE_')) deployed.delete(physicalId)
     if (variables === undefined || status.startsWith('DELETE_')) continue
-    const name = variables[ENVIRONMENT.consumerName]
     if (physicalId === sweeper) {
       const marks = listMarks(variables)
       awaited = marks.flatMap((mark) => {
@@ -56,12 +96,20 @@ export function listAwaitedReleases({
         return { mark, releasedAt: earlier?.releasedAt ?? deployment.startedAt }
       })
       announced = marks
-    } else if (name !== undefined)
-      deployed.set(physicalId, subscriptionMark(name, variables[ENVIRONMENT.subscribed]))
+    } else deployed.set(physicalId, markOf(variables))
     const live = new Set(deployed.values())
     awaited = awaited.filter(({ mark }) => !live.has(mark))
   }
-  return awaited.map(({ releasedAt }) => ({ releasedAt }))
+  return awaited.map(({ mark, releasedAt }) => ({
+    releasedAt,
+    attempts: listAttempts(timeline, mark, releasedAt),
+  }))
+}
+
+/** Undefined unless these are the variables of a consumer's function. */
+export function markOf(handler: Variables = {}): string | undefined {
+  const name = handler[ENVIRONMENT.consumerName]
+  return name && subscriptionMark(name, handler[ENVIRONMENT.subscribed])
 }
 
 function listMarks(sweeper: Variables): string[] {

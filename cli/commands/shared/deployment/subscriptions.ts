@@ -10,7 +10,7 @@ import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import { busName, normalizePhysicalId, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
-import { type AwaitedRelease, listAwaitedReleases } from './announcements.js'
+import { listAwaitedReleases, type ReleaseStart } from './announcements.js'
 import type { ConsumerAddress } from './consumer.js'
 import { asRulePattern, isSamePattern, mayBeMasked, restoreValues } from './deployed-route.js'
 import type { Deployment } from './deployment.js'
@@ -78,7 +78,7 @@ export interface FoundSubscriptions {
   /** The outbox has room for only so many stack names. This counts the other stacks, if no rule or alarm led to them. */
   readonly unfoundStacks: number
   /** The announced subscriptions that none of those stacks has deployed yet. */
-  readonly awaited: readonly AwaitedRelease[]
+  readonly awaited: readonly ReleaseStart[]
 }
 
 /**

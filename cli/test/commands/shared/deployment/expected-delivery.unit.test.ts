@@ -274,7 +274,7 @@ describe('the release that subscribes a consumer to a type begins', () => {
     const { subscription } = await setUp(shop, [FIRST, [300, WITH_B]])
     const find = (type: string, at: number) => findRelease(subscription, { source: 'shop', type }, at)
     expect(find('B', 250)?.releasedAt).toBe(releasedAt)
-    expect(find('B', 305)).toEqual({ releasedAt: releasedAt ?? 300, before: 299, after: 310 })
+    expect(find('B', 305)).toMatchObject({ releasedAt: releasedAt ?? 300, before: 299, after: 310 })
     expect([find('B', 199), find('B', 310), find('A', 305), find('C', 305)].filter(Boolean)).toEqual([])
   })
 
@@ -301,6 +301,27 @@ describe('the release that subscribes a consumer to a type begins', () => {
     const { timeline } = await setUp([BEFORE, ...shop], [FIRST, ...other])
     // The consumer `Other` is in no stack.
     expect(listAwaitedReleases(timeline).map(({ releasedAt }) => releasedAt)).toEqual([50, ...times])
+  })
+
+  const BACK: Deployed = [240, [announcing('A')]]
+  const AGAIN: Deployed = [280, [announcing('A', 'B')]]
+  const WITH_C = [handler(['A', 'C']), rule(['A', 'C'])]
+  const WITHOUT: Deployed = [255, FIRST[1]]
+
+  it.each<[string, string, Deployed[], boolean]>([
+    ["that never reached the consumer's stack", 'B', [], true],
+    ['that never reached it, with another subscription', 'C', [], true],
+    ['that reached it', 'B', [[220, WITH_B], WITHOUT], true],
+    ['but not after one that reached it with another subscription', 'C', [[220, WITH_C], WITHOUT], false],
+  ])('again after a reverted attempt %s', async (_, tried, other, isAttempt) => {
+    const { subscription } = await setUp(
+      [BEFORE, [200, [announcing('A', tried)]], BACK, AGAIN],
+      [FIRST, ...other, [300, WITH_B]],
+    )
+    expect(findRelease(subscription, { source: 'shop', type: 'B' }, 295)).toMatchObject({
+      releasedAt: 280,
+      attempts: isAttempt ? [{ from: 200, to: 250 }] : [],
+    })
   })
 
   const ownRule = (Arn: string) => rule(['A'], {}, { Targets: [{ Arn }] }, 'OwnRule')
