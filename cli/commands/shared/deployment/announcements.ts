@@ -4,7 +4,6 @@
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { consumerOfMark, marksOf, subscriptionMark } from '../../../../lib/subscribed-variable.js'
 import { type Change, isRolledBack } from './stack-history.js'
-import type { Timeline } from './subscription-periods.js'
 
 type Variables = Readonly<Record<string, string>>
 
@@ -44,6 +43,15 @@ export interface Revert {
   readonly mark: string
 }
 
+/** The part of a timeline that shows the announcements, and what became of them. */
+interface History {
+  /** Those of all stacks, oldest first. */
+  readonly changes: readonly (Change & { readonly wasRolledBack: boolean })[]
+  /** The sweeper's physical ID. */
+  readonly sweeper?: string
+  readonly reverts: readonly Revert[]
+}
+
 /** @param changes those of the outbox's stack, newest first */
 export function listReverts(changes: readonly Change[], sweeper: string | undefined): Revert[] {
   const reverts: Revert[] = []
@@ -67,7 +75,7 @@ export function listReverts(changes: readonly Change[], sweeper: string | undefi
 }
 
 /** The consumer's reverted releases that had this subscription, or that never reached its stack. */
-export function listAttempts({ changes, reverts }: Timeline, mark: string, releasedAt: number): Revert[] {
+export function listAttempts({ changes, reverts }: History, mark: string, releasedAt: number): Revert[] {
   const wasDeployed = (other: string): boolean =>
     changes.some(({ variables, wasRolledBack }) => !wasRolledBack && markOf(variables) === other)
   return reverts
@@ -79,7 +87,7 @@ export function listAttempts({ changes, reverts }: Timeline, mark: string, relea
  * The subscriptions that the outbox's stack has announced, and that no consumer's stack has deployed. That includes the
  * consumers that don't exist yet, and those whose stack is not in the timeline.
  */
-export function listAwaitedReleases(timeline: Timeline): ReleaseStart[] {
+export function listAwaitedReleases(timeline: History): ReleaseStart[] {
   const { changes, sweeper } = timeline
   const deployed = new Map<string, string | undefined>()
   let announced: readonly string[] = []
