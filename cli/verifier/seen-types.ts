@@ -2,9 +2,10 @@
 // (`commands/verify/new-types.ts`). This file reads nothing.
 
 import type { MatchedEvent } from '../commands/shared/aws/pattern-match.js'
+import type { ReleaseStart } from '../commands/shared/deployment/announcements.js'
 import { type Subscription, wantsNow } from '../commands/shared/deployment/expected-delivery.js'
-import { FirstRows } from '../commands/verify/new-types.js'
-import { type Checkpoint, MAX_TYPES_CHARACTERS } from './checkpoint.js'
+import { FirstRows, LOOK_BACK_MS } from '../commands/verify/new-types.js'
+import { type Checkpoint, type FirstRow, MAX_TYPES_CHARACTERS } from './checkpoint.js'
 
 type Stored = NonNullable<Checkpoint['types']>
 
@@ -27,27 +28,61 @@ export class SeenTypes {
     this.#since = Math.max(this.#since, until)
   }
 
-  /** The rows before the release must have been added. If none of that time was read, any type may have flowed. */
-  isNew(event: MatchedEvent, releasedAt: number): boolean {
-    return this.#since < releasedAt && !this.rows.hasRowBefore(event, releasedAt)
+  /** The table may have unread rows before this time. Undefined if it has none, or if reading them would be of no use. */
+  get unreadUntil(): number | undefined {
+    return this.#since === 0 || this.#since === TOO_MANY.since ? undefined : this.#since
+  }
+
+  noteAllRead(): void {
+    this.#since = 0
+  }
+
+  /**
+   * The rows before the release must have been added. If too little of that time was read, any type may have flowed.
+   *
+   * @param lookBack may read the rows before `unreadUntil`
+   */
+  async isNew(event: MatchedEvent, release: ReleaseStart, lookBack: () => Promise<void>): Promise<boolean> {
+    if (this.rows.hasRowBefore(event, release)) return false
+    await lookBack()
+    return this.#since <= release.releasedAt - LOOK_BACK_MS && !this.rows.hasRowBefore(event, release)
   }
 
   /**
    * A run between the deployments of a writer and its consumer settles the new type's events as unwanted. This returns
-   * when the first such event was published, or Infinity.
+   * when the first such event may have been published, or Infinity.
    *
    * @param lastReadAt when a run last read the consumers' deployments
    */
   findFirstOwed(subscriptions: readonly Subscription[], lastReadAt: number): number {
     let first = Number.POSITIVE_INFINITY
     for (const subscription of subscriptions)
-      for (const { releasedAt, settledAt = 0 } of subscription.periods) {
+      for (const { releasedAt, attempts, settledAt = 0 } of subscription.periods) {
         if (releasedAt === undefined || settledAt < lastReadAt) continue
         for (const [source, type, publishedAt] of this.rows.list())
-          if (this.isNew({ source, type }, releasedAt) && wantsNow(subscription, { source, type }) !== 'no')
-            first = Math.min(first, publishedAt)
+          if (
+            !this.rows.hasRowBefore({ source, type }, { releasedAt, attempts }) &&
+            wantsNow(subscription, { source, type }) !== 'no'
+          )
+            first = Math.min(first, Math.max(publishedAt, releasedAt))
       }
     return first
+  }
+
+  /** The types that a consumer may be owed once its stack is deployed, if their first row is older than `until`. */
+  async listNew(
+    awaited: readonly ReleaseStart[],
+    until: number,
+    lookBack: () => Promise<void>,
+  ): Promise<FirstRow[]> {
+    const found = new Set<FirstRow>()
+    for (const release of awaited)
+      for (const row of this.rows.list()) {
+        const [source, type, publishedAt] = row
+        const isDue = release.releasedAt <= publishedAt && publishedAt < until
+        if (isDue && (await this.isNew({ source, type }, release, lookBack))) found.add(row)
+      }
+    return [...found]
   }
 
   toStored(): Stored {

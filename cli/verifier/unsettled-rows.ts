@@ -5,19 +5,19 @@
 // one short slice of time after another. When the run's time is up, the checkpoint can move to the end of the last whole
 // slice. All slices go to one reconciler, because a queued message must not excuse a lost event in each of them.
 
-import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { rowKey } from '../../lib/store/row.js'
 import type { Clock } from '../../lib/util/clock.js'
 import type { Deployment } from '../commands/shared/deployment/deployment.js'
 import { findQuietUntil } from '../commands/shared/rows/published-keys.js'
 import {
+  isSmallTable,
   type PublishedEvent,
   publishedRows,
   readRetentionPeriods,
 } from '../commands/shared/rows/published-rows.js'
 import { expiredSpans, isAllIndexed, type Span } from '../commands/shared/rows/retention-periods.js'
 import { isoTime } from '../commands/text.js'
-import { readRollbacks } from '../commands/verify/new-types.js'
+import { readUndone } from '../commands/verify/new-types.js'
 import type { OpenEvent } from './checkpoint.js'
 import { identify } from './open-events.js'
 import type { SeenTypes } from './seen-types.js'
@@ -28,8 +28,6 @@ const SLICE_EVENTS = 20_000
 const SLICE_GROWTH = 8
 /** A busy time can follow a quiet one, and a slice that is cut short is wasted. */
 const LONGEST_SLICE_MS = 3_600_000
-/** A scan cannot be continued by the next run, so it must be sure to end in time. */
-const MAX_SCANNED = { items: 500_000, bytes: 1e9, secondsOfCapacity: 120 } as const
 /** The rest of the function's 15 minutes is for waiting for the consumers, and for saving. */
 const READING_MS = 12 * 60_000
 /** Rows are read again during a backlog, and judging its open events takes longer. */
@@ -106,6 +104,24 @@ export class UnsettledRows {
       )
   }
 
+  /**
+   * Adds the rows from before the check's start to `types`, if the table is small enough.
+   * @throws CliError, the SDK's error
+   */
+  async lookBack(deployment: Deployment): Promise<void> {
+    const { types, startedAt, clock } = this.plan
+    const until = types.unreadUntil
+    if (until === undefined) return
+    if (await isSmallTable(deployment)) {
+      const undone = await readUndone(deployment, clock.now())
+      for await (const page of (await publishedRows(deployment, { since: 0, until, clock })).pages()) {
+        if (clock.now() > startedAt + READING_MS) return
+        types.rows.addPage(page, undone)
+      }
+    } else if ((await readRetentionPeriods(deployment, clock.now())).some(({ from }) => from < until)) return
+    types.noteAllRead()
+  }
+
   /** Moves the cursor up to `until`. */
   async *#readSlices(
     deployment: Deployment,
@@ -116,7 +132,7 @@ export class UnsettledRows {
     const { releases, types, clock } = this.plan
     const read = this.#read
     const periods = await readRetentionPeriods(deployment, clock.now())
-    const rollbacks = await readRollbacks(deployment, clock.now())
+    const undone = await readUndone(deployment, clock.now())
     // No retention is known for the time before the outbox existed, so each slice of it would read the whole index.
     const createdAt = Math.min(...periods.map(({ from }) => from))
     read[cursor] = Math.max(read[cursor], Math.min(createdAt, until))
@@ -147,7 +163,7 @@ export class UnsettledRows {
       for await (const page of rows.pages()) {
         if (clock.now() > deadline) return
         events += page.length
-        types.rows.addPage(page, rollbacks)
+        types.rows.addPage(page, undone)
         // A checkpoint that was held back has missing events after its end.
         yield page.filter((event) => !read.reread.has(identify(event)))
       }
@@ -157,15 +173,4 @@ export class UnsettledRows {
       if (events < SLICE_EVENTS) length = Math.min(length * SLICE_GROWTH, LONGEST_SLICE_MS)
     }
   }
-}
-
-async function isSmallTable({ table }: Deployment): Promise<boolean> {
-  const { ItemCount = 0, TableSizeBytes = 0, ProvisionedThroughput } = await table()
-  // An on-demand table reports a capacity of 0.
-  const bytesPerSecond =
-    (ProvisionedThroughput?.ReadCapacityUnits || Number.POSITIVE_INFINITY) * READ_UNIT_BYTES
-  return (
-    ItemCount <= MAX_SCANNED.items &&
-    TableSizeBytes <= Math.min(MAX_SCANNED.bytes, bytesPerSecond * MAX_SCANNED.secondsOfCapacity)
-  )
 }

@@ -105,6 +105,34 @@ it("a wrapper that drops the handler's response", async () => {
   await expectOneResendToRepair({ Gifts: ['fine', 'failed'], Mail: ['failed'] })
 })
 
+it("a new type whose consumer's stack is not deployed for hours", async () => {
+  const release = assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Shipped'] }, CALENDAR])
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Shipped', 'stranded', 1))
+  await cloud.clock.skip('2h')
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: false })
+  expect(cloud.logLines(VERIFIER).join('\n')).toContain('a new type: Shipped since')
+  await cloud.deploy(release)
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  await expectOneResendToRepair({ Mail: ['stranded'] })
+})
+
+it('a new type whose release is reverted by a deployment, and tried again', async () => {
+  const withTypes = (...types: string[]) =>
+    assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Shipped', ...types] }, CALENDAR])
+  const release = withTypes('Returned')
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Returned', 'reverted', 1))
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
+  await cloud.deploy(withTypes())
+  await cloud.deploy(release, { stacks: ['Shop'] })
+  await publish(order('Returned', 'retried', 1))
+  await cloud.deploy(release)
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 1, completed: true })
+  expect(missingIn(await verify())).toEqual({ Mail: ['retried1'] })
+  await expectOneResendToRepair({ Mail: ['retried'] })
+})
+
 it('without a checkpoint, the command tells a new type by the rows, also by those before its range', async () => {
   const release = assembly([GIFTS, { ...BOOKING, types: ['Sent', 'Booked', 'Placed', 'Paid'] }, CALENDAR])
   await cloud.deploy(release, { stacks: ['Shop'] })
