@@ -6,7 +6,7 @@ import { parseReplayRecords } from '../../replay/replay-records.js'
 import { CliError, deniedAction } from '../errors.js'
 import { readPartition } from '../shared/aws/read-partition.js'
 import { readQueueCutoff } from '../shared/consumers/queue-cutoff.js'
-import { type Consumer, explainReadError, stopIfNoDefinition } from '../shared/deployment/consumer.js'
+import { type Consumer, explainReadError } from '../shared/deployment/consumer.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'
 import type { Subscription } from '../shared/deployment/expected-delivery.js'
 import {
@@ -71,7 +71,7 @@ interface UnreadableTarget {
 
 const NOBODY: ConsumerGroup<never> = { routes: [], unread: [], targets: [], consumers: [] }
 
-/** @param sources the unlisted sources of the aggregate's events @throws NoDefinition */
+/** @param sources the unlisted sources of the aggregate's events */
 export async function findConsumersToSearch(
   context: Context,
   deployment: Deployment,
@@ -101,7 +101,6 @@ export async function findConsumersToSearch(
       copies,
     }
   } catch (error) {
-    stopIfNoDefinition(error)
     const errors = [whyFailed(error, context)]
     return { listed: NOBODY, unlisted: NOBODY, remaining: NOBODY, errors, unsearched: [], gaps, copies }
   }
@@ -146,7 +145,6 @@ async function readGroup(
         })
       targets.push({ ...route, name: consumer.name, consumer, subscription, cutoff })
     } catch (error) {
-      stopIfNoDefinition(error)
       targets.push({ name: route.name, patterns: route.patterns, why: whyUnreadable(error, context) })
     }
   for (const { name, error } of unread)

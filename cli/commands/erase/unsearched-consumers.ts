@@ -12,7 +12,6 @@ import { findConsumerStack } from './consumer-flags.js'
 import type { Context } from './erasure.js'
 import type { Gap } from './finding.js'
 
-/** @throws NoDefinition */
 export async function countUnsearched(
   { options }: Context,
   deployment: Deployment,

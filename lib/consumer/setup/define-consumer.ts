@@ -148,10 +148,6 @@ export function defineConsumer(name: string, options: AnyOptions): ConsumerDefin
   })
 }
 
-export const MOVE_TO_DEFINITION: string =
-  'If this consumer is deployed without a definition, move it while you still have serverless-outbox 0.16.0, and ' +
-  'keep its construct ID and its name. Otherwise it gets new queues and an empty inbox. See CHANGELOG.md'
-
 /** @throws OutboxError INVALID_CONFIGURATION */
 export function assertConsumerDefinition(value: unknown): asserts value is ConsumerDefinition {
   if (!isConsumerDefinition(value)) throw invalidOption('definition', explainNoDefinition(value))
@@ -160,8 +156,8 @@ export function assertConsumerDefinition(value: unknown): asserts value is Consu
 /** Completes "Expected the definition to …". Many apps run without a type check, so any value can arrive here. */
 export function explainNoDefinition(value: unknown): string {
   const got = typeof value === 'string' ? `'${value}'` : isObject(value) ? 'another object' : typeof value
-  const fix = value === undefined ? 'Look for a circular import' : MOVE_TO_DEFINITION
-  return `be what \`defineConsumer\` returns, got ${got}. ${fix}`
+  const hint = value === undefined ? '. Look for a circular import' : ''
+  return `be what \`defineConsumer\` returns, got ${got}${hint}`
 }
 
 export function isConsumerDefinition(value: unknown): value is ConsumerDefinition {

@@ -144,6 +144,7 @@ describe('`addConsumer`', () => {
       /`defineConsumer` returns, got undefined.*circular import/,
     )
     expect(errorOf(orderPaid, { handler })).toContain('`defineConsumer` returns, got another object')
+    expect(errorOf('Shipping', { handler })).toContain("`defineConsumer` returns, got 'Shipping'.")
     expect(errorOf(shipping, undefined)).toContain('Expected props such as `{ handler }`')
     expect(errorOf(defineConsumer('Relay', { events, effects: 'outside' }), { handler })).toMatch(
       /'Shop\/Outbox\/Relay' already exists\. Set `id`/,

@@ -52,7 +52,7 @@ describe('a definition under a construct that was deployed differently', () => {
   it('refuses to start under a construct that names no definition', () => {
     deployWith(shipping, inbox)
     vi.stubEnv('OUTBOX_CONSUMER_DEFINITION', undefined)
-    expect(() => createConsumer(shipping, handlers)).toThrow(/has no definition.*0\.16\.0/)
+    expect(() => createConsumer(shipping, handlers)).toThrow(/has no definition: pass the same definition/)
   })
 
   it('warns at its start if it has no retries', async () => {

@@ -33,12 +33,6 @@ interface AppStacks {
   readonly unlisted: readonly string[]
 }
 
-/** A stack that cannot be listed has no function. Never throws. */
-export async function isFunctionInApp(scope: AppScope, functionName: string = ''): Promise<boolean> {
-  const { listed } = await listAppStacks(scope)
-  return listed.some((stack) => stack.physicalIds('AWS::Lambda::Function').includes(functionName))
-}
-
 /** After a failed look-up, the part may be the app's, so the answer is true. Never throws. */
 export async function isInApp(scope: AppScope, part: AppPart): Promise<boolean> {
   const { outbox } = scope

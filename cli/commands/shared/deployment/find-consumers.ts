@@ -9,7 +9,7 @@ import type { ConsumerOptions } from '../../options.js'
 import { shellWord } from '../../text.js'
 import { outboxBuses } from '../aws/outbox-buses.js'
 import { queueUrl } from '../aws/queues.js'
-import { type Consumer, explainReadError, stopIfNoDefinition } from './consumer.js'
+import { type Consumer, explainReadError } from './consumer.js'
 import { type ConsumerQueue, describeQueue, isSameQueue, queueName } from './consumer-queue.js'
 import type { Deployment } from './deployment.js'
 import { type BusRule, hasQueue, listAllPatterns, readBusRules } from './listeners.js'
@@ -269,7 +269,6 @@ async function orElse<T>(first: Promise<T>, second: () => Promise<T>): Promise<T
   try {
     return await first
   } catch (error) {
-    stopIfNoDefinition(error)
     if (!isMiss(error)) throw error
     const found = await second().catch((other: unknown): undefined => {
       if (!isMiss(other) && !isDenied(other)) throw other

@@ -12,7 +12,6 @@ import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
 import { listMappings } from '../aws/mappings.js'
 import type { StackContents } from '../aws/stack-contents.js'
-import { NoDefinition } from './consumer.js'
 import { isSameQueue, queueName } from './consumer-queue.js'
 import type { Scope } from './deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from './routes.js'
@@ -25,7 +24,7 @@ import { isPart, listPrefixes, type ResourceTest } from './stack-constructs.js'
  * A function can read several queues. A consumer that holds messages has the right one in its environment. For any
  * other, the user must choose.
  *
- * @throws CliError when there is no such consumer, it has no definition, or the consumer or queue is ambiguous
+ * @throws CliError when there is no such consumer, or the consumer or queue is ambiguous
  * @throws the SDK's error
  */
 export async function findQueueInStack(
@@ -46,7 +45,6 @@ export async function findQueueInStack(
     throw new CliError(
       `Stack ${stack} has two consumers named ${name}: give one of them another \`consumerName\``,
     )
-  if (!fn.hasDefinition) throw new NoDefinition(name)
   const arns = fn.mayLackMapping ? await listMappedQueues(scope.clients, fn) : fn.queueArns
   const wanted = requested ?? fn.ownQueueUrl
   const [arn, another] = wanted === undefined ? arns : arns.filter((each) => isSameQueue(each, wanted))
@@ -91,7 +89,6 @@ async function listMappedQueues(
 
 interface StackConsumer {
   readonly consumer: string
-  readonly hasDefinition: boolean
   readonly ownQueueUrl?: string
   /** The queues that its function reads. */
   readonly queueArns: readonly string[]
@@ -154,10 +151,9 @@ function toConsumer(
 ): StackConsumer[] {
   const consumer = functionVariable(fn, ENVIRONMENT.consumerName)
   const ownQueueUrl = functionVariable(fn, ENVIRONMENT.consumerQueueUrl)
-  const hasDefinition = Boolean(functionVariable(fn, ENVIRONMENT.consumerDefinition))
   return consumer === undefined
     ? []
-    : [{ consumer, hasDefinition, ownQueueUrl, queueArns, functionArn: fn.FunctionArn, mayLackMapping }]
+    : [{ consumer, ownQueueUrl, queueArns, functionArn: fn.FunctionArn, mayLackMapping }]
 }
 
 async function readMappings(
