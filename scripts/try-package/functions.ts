@@ -7,6 +7,7 @@ import { json } from 'node:stream/consumers'
 import type { TransactWriteItemsInput } from '@aws-sdk/client-dynamodb'
 import { build } from 'esbuild'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
+import { OLDEST_SDK } from './old-lock.js'
 import { copyIntoApp, newProject, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
 /** Modules that must not end up in a service's bundle. */
@@ -36,8 +37,10 @@ export async function bundleService(trial: Trial): Promise<string> {
 }
 
 /** Stands in for the SDK in Lambda's runtime, which is older than the one on npm. */
-const LAMBDA_SDK = '3.927.0'
-const OLD_SDKS = ['3.405.0', LAMBDA_SDK]
+const LAMBDA_SDK = OLDEST_SDK.version
+/** The release before the oldest that the package allows. */
+const REFUSED_SDK = '3.927.0'
+const OLD_SDKS = [REFUSED_SDK, LAMBDA_SDK]
 
 /** Outside the app, so that nothing in it can fall back on the app's newer SDK. */
 const sdkFolder = ({ folder }: Trial, version: string): string => join(folder, `../sdk-${version}`)
@@ -53,14 +56,17 @@ export async function installOldSdks(trial: Trial): Promise<string> {
 export async function useOldClients(trial: Trial): Promise<string> {
   await copyIntoApp(trial, 'events.mjs')
   const program = await copyIntoApp(trial, 'old-client.mjs')
-  for (const version of OLD_SDKS)
-    for (const kind of ['plain', 'document'])
-      await expectTransaction(
+  for (const kind of ['plain', 'document']) {
+    const write = (version: string): Promise<void> =>
+      expectTransaction(
         `A ${kind} client of ${version}`,
         [program, sdkFolder(trial, version), kind],
         trial.folder,
       )
-  return `Outbox writes through the plain and the document clients of ${OLD_SDKS.join(' and ')}`
+    await write(LAMBDA_SDK)
+    await assert.rejects(write(REFUSED_SDK), /Expected `client` to be from release 3\.928 or later/)
+  }
+  return `Outbox writes through the plain and the document clients of ${LAMBDA_SDK}, and refuses those of ${REFUSED_SDK}`
 }
 
 const INVOKE = `import assert from 'node:assert'

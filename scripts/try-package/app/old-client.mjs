@@ -7,7 +7,6 @@ const [, , sdkFolder, kind] = process.argv
 const oldSdk = createRequire(`${sdkFolder}/`)
 const { DynamoDBClient } = oldSdk('@aws-sdk/client-dynamodb')
 const { DynamoDBDocumentClient } = oldSdk('@aws-sdk/lib-dynamodb')
-// The oldest releases do not read this variable themselves.
 const plain = new DynamoDBClient({ endpoint: process.env.AWS_ENDPOINT_URL })
 const client = kind === 'plain' ? plain : DynamoDBDocumentClient.from(plain)
 
