@@ -15,7 +15,8 @@ const BUNDLED: readonly string[] = ['p-map', 'parse-duration']
 
 /**
  * Builds the entry points as CommonJS, because Jest uses its own module loader, which cannot require an ES module.
- * The `exports` in package.json give these files to Jest only. The entry points share chunks, so each class exists once.
+ * The `exports` in package.json give these files only to Jest, and to Node with Lambda's flags, which cannot either.
+ * The entry points share chunks, so each class exists once.
  *
  * @returns the files that were bundled
  */

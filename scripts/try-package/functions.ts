@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import type { TransactWriteItemsInput } from '@aws-sdk/client-dynamodb'
 import { build } from 'esbuild'
+import { nodeFlags } from '../../local/cloud/services/lambda/function/node-flags.js'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
 import { OLDEST_SDK } from './old-lock.js'
 import { copyIntoApp, newProject, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
@@ -81,9 +82,29 @@ export async function runFunctions(trial: Trial): Promise<string> {
   const printed = await runCommand('node', ['functions-app.mjs', join(runtime, 'out')], { cwd: trial.folder })
   const { bundles, event }: { bundles: [way: string, file: string][]; event: unknown } = JSON.parse(printed)
   // Runs as a module, because a script would define a global `require` that an ESM function does not have.
-  for (const [way, file] of bundles)
-    await expectTransaction(way, ['--input-type=module', '-e', INVOKE, file, JSON.stringify(event)], runtime)
-  return `consume and write: ${bundles.map(([way]) => way).join(', ')}`
+  const node = [...nodeFlags(), '--input-type=module', '-e', INVOKE]
+  const invoke = (way: string, file: string, cwd: string): Promise<void> =>
+    expectTransaction(way, [...node, file, JSON.stringify(event)], cwd)
+  for (const [way, file] of bundles) await invoke(way, file, runtime)
+  await invoke(UNBUNDLED, await compileUnbundled(trial), trial.folder)
+  return `consume and write with Lambda's flags: ${[...bundles.map(([way]) => way), UNBUNDLED].join(', ')}`
+}
+
+const UNBUNDLED = 'CommonJS that requires the package'
+
+/** Lambda cannot require an ES module, so this function gets the CommonJS build. @returns its path */
+async function compileUnbundled({ folder }: Trial): Promise<string> {
+  const outfile = join(folder, 'unbundled.cjs')
+  const entryPoints = [join(folder, 'function.mjs')]
+  await build({
+    entryPoints,
+    outfile,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    logLevel: 'silent',
+  })
+  return outfile
 }
 
 /** Runs Node against a server on loopback, which must receive one transaction with the order and its event. */

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { build } from 'esbuild'
 import type { Overview } from '../../cli/commands/local/overview.js'
+import { nodeFlags } from '../../local/cloud/services/lambda/function/node-flags.js'
 import { copyIntoApp, runCommand, type Trial } from './trial.js'
 
 /** Runs `cdk synth` on an app with an outbox and a consumer. The package ships its handlers, so nothing is bundled. */
@@ -36,13 +37,15 @@ const FIND_SECOND_COPIES = `
   }`
 
 /**
- * Checks that CommonJS code can `require` the package. Neither Node nor a
- * bundler may load the CommonJS build, which is for Jest only.
+ * Checks that CommonJS code can `require` the package. Only Jest, and Node with Lambda's flags, may load the
+ * CommonJS build.
  */
 export async function checkRequire({ folder }: Trial): Promise<string> {
   const copies = await runCommand('node', ['-e', FIND_SECOND_COPIES], { cwd: folder })
   if (copies !== '')
     throw new Error(`Expected require() and import to load the same module, got two of ${copies}`)
+  const requireAll = `for (const entry of ${JSON.stringify(ENTRIES)}) require(entry)`
+  await runCommand('node', [...nodeFlags(), '-e', requireAll], { cwd: folder })
   // With custom conditions, esbuild no longer prefers ES modules.
   const { metafile } = await build({
     stdin: { contents: "require('serverless-outbox')", resolveDir: folder },
@@ -55,7 +58,7 @@ export async function checkRequire({ folder }: Trial): Promise<string> {
   })
   if (Object.keys(metafile.inputs).some((file) => file.includes('dist/jest/')))
     throw new Error('Expected esbuild to bundle the ES modules, got the build for Jest')
-  return `require() loads the ES modules, in esbuild and on Node ${process.versions.node}: ${ENTRIES.join(', ')}`
+  return `require() loads the ES modules, in esbuild and on Node ${process.versions.node}, and works with Lambda's flags: ${ENTRIES.join(', ')}`
 }
 
 /** Checks that the package's CLI runs, and lists its commands. */
