@@ -12,7 +12,7 @@ import { checkFaultyServer } from './server-checks.js'
 import { checkFiles, checkImports, lintPackage, pack } from './tarball.js'
 import { runVitest, synthesiseTutorial } from './test-runners.js'
 import type { Step } from './trial.js'
-import { resolveTypes, TEMPLATES, tryTemplate } from './typescript.js'
+import { CDK_INIT, OLDEST_TYPESCRIPT, resolveTypes, tryCompiler } from './typescript.js'
 import { bundleApp, checkRequire, runCli, startLocally, synthesise } from './use.js'
 
 type PlannedStep = readonly [name: string, step: Step, needs?: string]
@@ -43,7 +43,8 @@ const PLAN: readonly PlannedStep[] = [
   ['old-lock', addToOldLock, 'peers'],
   ['old-app', runOldApp, 'old-lock'],
   ['pinned-sdk', pinOldSdk, 'pack'],
-  ...TEMPLATES.map((template): PlannedStep => [`init-${template.cdk}`, tryTemplate(template), 'peers']),
+  ['init', tryCompiler(CDK_INIT), 'peers'],
+  ['old-tsc', tryCompiler(OLDEST_TYPESCRIPT), 'peers'],
   ['tutorial', synthesiseTutorial, 'peers'],
   ['jest', runJest(TS_JEST), 'tutorial'],
   ['example', runExampleTests, 'jest'],

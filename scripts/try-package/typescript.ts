@@ -2,69 +2,45 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { copyIntoApp, newProject, npmInstall, runCommand, type Step, type Trial } from './trial.js'
 
-/**
- * The settings that differ between versions of `cdk init`'s TypeScript template. They were read from each version's
- * `aws-cdk` package.
- */
-export interface Template {
-  readonly cdk: string
+/** How a CommonJS app compiles and runs its TypeScript. */
+interface Compiler {
   readonly typescript: string
   readonly nodeTypes: string
   readonly options: Readonly<Record<string, unknown>>
-  readonly runner: keyof typeof RUNNERS
+  /** The values of `module` to compile with. The app runs with the first. */
+  readonly modules: readonly string[]
+  readonly runner: { readonly name: string; readonly version: string; readonly flags: readonly string[] }
 }
 
-const COMMONJS = { target: 'es2020', module: 'commonjs', lib: ['es2020'] }
-const NODE_NEXT = { target: 'es2022', module: 'nodenext', moduleResolution: 'nodenext', lib: ['es2022'] }
+/** The settings of the TypeScript template in `aws-cdk` 2.1149. */
+export const CDK_INIT: Compiler = {
+  typescript: '7.0.2',
+  nodeTypes: '24.10.1',
+  options: { target: 'es2022', lib: ['es2022'], skipLibCheck: true, isolatedModules: true, types: ['node'] },
+  modules: ['nodenext'],
+  runner: { name: 'tsx', version: '4.23.16', flags: [] },
+}
 
-export const TEMPLATES: readonly Template[] = [
-  {
-    cdk: '2.60',
-    typescript: '4.9.5',
-    nodeTypes: '18.11.18',
-    runner: 'ts-node',
-    // The template has no skipLibCheck, but the CDK's own types no longer compile without it.
-    options: { ...COMMONJS, skipLibCheck: true },
-  },
-  {
-    cdk: '2.160',
-    typescript: '5.6.3',
-    nodeTypes: '22.5.4',
-    runner: 'ts-node',
-    options: { ...COMMONJS, lib: ['es2020', 'dom'] },
-  },
-  { cdk: '2.1015', typescript: '5.6.3', nodeTypes: '22.7.9', runner: 'ts-node', options: NODE_NEXT },
-  {
-    cdk: '2.1100',
-    typescript: '5.9.3',
-    nodeTypes: '24.10.1',
-    runner: 'ts-node',
-    options: { ...NODE_NEXT, skipLibCheck: true },
-  },
-  {
-    cdk: '2.1149',
-    typescript: '7.0.2',
-    nodeTypes: '24.10.1',
-    runner: 'tsx',
-    options: { ...NODE_NEXT, skipLibCheck: true, isolatedModules: true, types: ['node'] },
-  },
-]
-
-const RUNNERS = {
+/** An app from an earlier `cdk init`, with the oldest TypeScript that the package's types allow. */
+export const OLDEST_TYPESCRIPT: Compiler = {
+  typescript: '5.8.3',
+  nodeTypes: '22.5.4',
+  options: { target: 'es2020', lib: ['es2020', 'dom'] },
+  modules: ['commonjs', 'nodenext'],
   // tsc checks the types, so ts-node need not do it again.
-  'ts-node': { version: '10.9.2', flags: ['--prefer-ts-exts', '--transpile-only'] },
-  tsx: { version: '4.23.16', flags: [] },
-} as const
+  runner: { name: 'ts-node', version: '10.9.2', flags: ['--prefer-ts-exts', '--transpile-only'] },
+}
 
-/** Compiles and runs a CommonJS app with the compiler and the settings of a template. */
-export function tryTemplate({ cdk, typescript, nodeTypes, options, runner }: Template): Step {
+/** Compiles and runs a CommonJS app. */
+export function tryCompiler({ typescript, nodeTypes, options, modules, runner }: Compiler): Step {
   return async (trial) => {
     // The project is nested in the first app, so that it can resolve the package and the CDK from there.
-    const cwd = await newProject(join(trial.folder, `init-${cdk}`))
-    const { version, flags } = RUNNERS[runner]
-    await npmInstall(cwd, [`typescript@${typescript}`, `@types/node@${nodeTypes}`, `${runner}@${version}`])
+    const cwd = await newProject(join(trial.folder, `typescript-${typescript}`))
+    const { name, version, flags } = runner
+    await npmInstall(cwd, [`typescript@${typescript}`, `@types/node@${nodeTypes}`, `${name}@${version}`])
     const compilerOptions = {
       ...options,
+      module: modules[0],
       strict: true,
       declaration: true,
       typeRoots: ['./node_modules/@types'],
@@ -72,9 +48,10 @@ export function tryTemplate({ cdk, typescript, nodeTypes, options, runner }: Tem
     await writeFile(join(cwd, 'tsconfig.json'), JSON.stringify({ compilerOptions }))
     for (const file of ['types.ts', 'service.ts', 'definition.ts'])
       await copyIntoApp({ ...trial, folder: cwd }, file)
-    await runCommand(join(cwd, 'node_modules/.bin/tsc'), ['--noEmit'], { cwd })
-    await runCommand(join(cwd, 'node_modules/.bin', runner), [...flags, 'types.ts'], { cwd })
-    return `compiles with TypeScript ${typescript} as ${options['module']}, and synthesises in ${runner}`
+    for (const module of modules)
+      await runCommand(join(cwd, 'node_modules/.bin/tsc'), ['--noEmit', '--module', module], { cwd })
+    await runCommand(join(cwd, 'node_modules/.bin', name), [...flags, 'types.ts'], { cwd })
+    return `compiles with TypeScript ${typescript} as ${modules.join(' and ')}, and synthesises in ${name}`
   }
 }
 
