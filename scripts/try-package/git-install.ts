@@ -23,10 +23,10 @@ interface Manager {
   /** The arguments that run a package's command in a project. */
   readonly exec: readonly string[]
   /** The settings that it needs before it builds a git dependency, by file name. */
-  readonly settings?: (url: string, commit: string) => Readonly<Record<string, string>>
+  readonly settings: (url: string, commit: string) => Readonly<Record<string, string>>
 }
 
-const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
+const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn', Manager>> = {
   npm: { command: 'npm', exec: ['exec', '--no', '--'], settings: () => ({ '.npmrc': 'allow-git=root\n' }) },
   pnpm: {
     command: 'pnpm',
@@ -36,7 +36,6 @@ const MANAGERS: Readonly<Record<'npm' | 'pnpm' | 'yarn1' | 'yarn', Manager>> = {
       'pnpm-workspace.yaml': `allowBuilds:\n  'serverless-outbox@${url}#${commit}': true\n`,
     }),
   },
-  yarn1: { command: 'yarn', from: 'yarn@1.22.22', exec: ['--silent'] },
   yarn: {
     command: 'yarn',
     from: '@yarnpkg/cli-dist@4.19.0',
@@ -63,10 +62,8 @@ async function projectFor({ command, from }: Manager, folder: string, trial: Tri
     npm_config_audit: 'false',
     // Otherwise `npm run --silent` would also silence the reason for a failure.
     npm_config_loglevel: 'warn',
-    // Yarn 4 fails on the variables of Yarn 1.
-    ...(from?.startsWith('yarn@')
-      ? { YARN_REGISTRY: registry, YARN_DISABLE_SELF_UPDATE_CHECK: 'true' }
-      : { YARN_NPM_REGISTRY_SERVER: registry, YARN_ENABLE_TELEMETRY: 'false' }),
+    YARN_NPM_REGISTRY_SERVER: registry,
+    YARN_ENABLE_TELEMETRY: 'false',
   }
   return { cwd, env }
 }
@@ -74,34 +71,8 @@ async function projectFor({ command, from }: Manager, folder: string, trial: Tri
 /** Gives a project the `resolutions` that docs/other-installs.md recommends for a registry that lacks an engine. */
 async function replaceMissingEngines(project: string, trial: Trial): Promise<void> {
   const resolutions = await engineReplacements(trial)
-  await writeFile(
-    join(project, 'package.json'),
-    JSON.stringify({ ...(await readManifest(project)), resolutions }),
-  )
-}
-
-/**
- * Yarn 1 installs the clone's own dependencies to build it, and `resolutions` do not apply to those. So it gets a
- * branch without the engines that the registry lacks.
- */
-async function branchForYarn1(trial: Trial): Promise<void> {
-  const cwd = cloneOf(trial)
-  const manifest = await readManifest(cwd)
-  for (const name of Object.keys(await engineReplacements(trial))) delete manifest.optionalDependencies[name]
-  await runCommand('git', ['switch', '--create', 'yarn1'], { cwd })
-  await writeFile(join(cwd, 'package.json'), JSON.stringify(manifest))
-  await commitAll(cwd)
-  await runCommand('git', ['switch', '-'], { cwd })
-}
-
-async function readManifest(folder: string): Promise<{ optionalDependencies: Record<string, string> }> {
-  return JSON.parse(await readFile(join(folder, 'package.json'), 'utf8'))
-}
-
-async function commitAll(cwd: string): Promise<void> {
-  await runCommand('git', ['add', '--all'], { cwd })
-  const author = ['-c', 'user.name=Trial', '-c', 'user.email=trial@example.org']
-  await runCommand('git', [...author, 'commit', '--no-gpg-sign', '--message', 'Trial'], { cwd })
+  const file = join(project, 'package.json')
+  await writeFile(file, JSON.stringify({ ...JSON.parse(await readFile(file, 'utf8')), resolutions }))
 }
 
 const cloneOf = ({ folder }: Trial): string => join(folder, '../serverless-outbox.git')
@@ -116,8 +87,9 @@ export async function commitSources(trial: Trial): Promise<string> {
   const files = listed.split('\0').filter((file) => file !== '' && existsSync(join(repository, file)))
   for (const file of files) await cp(join(repository, file), join(cwd, file))
   await runCommand('git', ['init'], { cwd })
-  await commitAll(cwd)
-  await branchForYarn1(trial)
+  await runCommand('git', ['add', '--all'], { cwd })
+  const author = ['-c', 'user.name=Trial', '-c', 'user.email=trial@example.org']
+  await runCommand('git', [...author, 'commit', '--no-gpg-sign', '--message', 'Trial'], { cwd })
   return `a repository with ${files.length} files, none of them built`
 }
 
@@ -135,10 +107,10 @@ export function installFromGit(name: keyof typeof MANAGERS): Step {
     // Yarn 4 rejects a URL without a host. Git ignores the host of a file URL.
     const url = `git+file://${name === 'yarn' ? '127.0.0.1' : ''}${pathToFileURL(cloneOf(trial)).pathname}`
     const commit = await runCommand('git', ['rev-parse', 'HEAD'], { cwd: cloneOf(trial) })
-    for (const [file, text] of Object.entries(settings?.(url, commit) ?? {}))
+    for (const [file, text] of Object.entries(settings(url, commit)))
       await writeFile(join(project.cwd, file), text)
     const start = performance.now()
-    const source = `serverless-outbox@${url}${name === 'yarn1' ? '#yarn1' : ''}`
+    const source = `serverless-outbox@${url}`
     await runCommand(command, ['add', source, ...TOOLS.map(testedVersion)], project)
     const seconds = Math.round((performance.now() - start) / 1000)
 

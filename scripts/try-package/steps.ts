@@ -55,7 +55,6 @@ const PLAN: readonly PlannedStep[] = [
   ['git', commitSources],
   ['git-npm', installFromGit('npm'), 'git'],
   ['git-pnpm', installFromGit('pnpm'), 'git'],
-  ['git-yarn1', installFromGit('yarn1'), 'git'],
   ['git-yarn', installFromGit('yarn'), 'git'],
   ['pnp', runInPlugAndPlay, 'pack'],
 ]

@@ -105,11 +105,6 @@ it('npm pack includes only the expected files, and every file that a page links 
   expect(await findMissingFiles('.', paths)).toEqual([])
 })
 
-it('`files` has no negated pattern, with which Yarn 1 would pack our sources', async () => {
-  const { files }: { files: string[] } = JSON.parse(await readFile('package.json', 'utf8'))
-  expect(files.filter((pattern) => pattern.startsWith('!'))).toEqual([])
-})
-
 it.each([
   'dist/lib/index.js.map',
   'lib/index.ts',
