@@ -93,7 +93,7 @@ describe('without the prop', () => {
     expect(textOf('AWS::DynamoDB::GlobalTable', 'OutboxTable')).toContain('OUTBOX-VERIFY#*')
     expect(textOf(POLICY, 'VerifyGrant1Policy1')).toContain('lambda:InvokeFunction')
     expect(textOf('AWS::CloudWatch::Dashboard', 'Outbox')).toContain('EventsMissing')
-    expect(findingsIn(app)[3].filter((finding) => /Verif/.test(finding))).toEqual([])
+    expect(findingsIn(app).filter((finding) => /Verif/.test(finding))).toEqual([])
   })
 
   it('a consumer that the app has made before the outbox brings it too', () => {

@@ -114,7 +114,7 @@ describe.each<[string, StackProps]>([
   })
 
   it('gives cdk-nag nothing to find', () => {
-    expect(findingsIn(after.app)[3].filter((finding) => /Verif/.test(finding))).toEqual([])
+    expect(findingsIn(after.app).filter((finding) => /Verif/.test(finding))).toEqual([])
   })
 })
 

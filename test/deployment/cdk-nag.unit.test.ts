@@ -103,12 +103,11 @@ it("the parts of a role's split policy have its exceptions, and no others", () =
   role.addToPolicy(new PolicyStatement({ actions: ['s3:GetObject'], resources: ['a'.repeat(9_900)] }))
   const policy = role.node.findChild('DefaultPolicy').node.defaultChild as CfnResource
   const [id, reason] = ['AwsSolutions-IAM5', 'Reviewed by the security team.']
-  policy.addMetadata('cdk_nag', { rules_to_suppress: [{ id, reason, applies_to: ['Resource::*'] }] })
   policy.node.addMetadata('aws:cdk:acknowledged-rules', { [`${id}[Resource::*]`]: reason })
   new TransactionalOutbox(stack, 'Outbox', { monitoring: false }).grantErase(role)
   app.synth()
   const left = [expect.stringMatching(/OverflowPolicy1.*:stack\/Shop\/\*]$/)]
-  expect(findingsIn(role)).toEqual({ 2: left, 3: left })
+  expect(findingsIn(role)).toEqual(left)
 })
 
 function isOurs(construct: IConstruct): boolean {

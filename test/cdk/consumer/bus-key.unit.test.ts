@@ -57,14 +57,6 @@ it("a keeper in another stack gets the outbox's key without an export or a cdk-n
   const { stack, scope, statements } = setUp(encryptedOutbox, true)
   expect(statements()).toEqual([expect.stringMatching(/:event-bus\/Shop-Outbox-\w+".+:key\/\*"/)])
   expect(Template.fromStack(stack).findOutputs('*')).toEqual({})
-  // Version 2 reads the template.
-  Template.fromStack(scope).hasResource('AWS::IAM::Policy', {
-    Metadata: {
-      cdk_nag: {
-        rules_to_suppress: [{ applies_to: ['Resource::arn:<AWS::Partition>:kms:eu-west-1:*:key/*'] }],
-      },
-    },
-  })
   const findings = JSON.stringify(new AwsSolutionsChecks().validateScope(scope))
   expect(findings).toContain('Other/Handler')
   expect(findings).not.toContain('KeeperRole')
