@@ -62,6 +62,13 @@ it('tells the aspect that applies a permissions boundary from others', () => {
   expect([stack, queue].map(hasBoundaryAspect)).toEqual([true, false])
 })
 
+it("finds that aspect wherever the CDK's build breaks its line", () => {
+  const { queue } = setUp()
+  const visit = new Function('node', 'node.addPropertyOverride\n(\n"Permissions\\\nBoundary", "arn")')
+  Aspects.of(queue).add({ visit })
+  expect(hasBoundaryAspect(queue)).toBe(true)
+})
+
 it("reads a resource's overrides", () => {
   const { queue } = setUp()
   expect(propertyOverrides(queue)).toEqual({})
