@@ -166,8 +166,8 @@ export const OPERATOR_MUTANTS: readonly Mutant[] = [
   {
     without: 'keeping the events that a queue or a leftover still needs',
     file: 'cli/commands/erase/kept-events.ts',
-    text: '[...searched, ...unlisted]',
-    instead: 'unlisted',
+    text: '[...searched, ...erased]',
+    instead: 'erased',
     killedBy: 'cli/test/commands/erase/kept-events.unit.test.ts',
   },
   {

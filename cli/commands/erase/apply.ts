@@ -5,7 +5,7 @@ import type { Feedback } from '../operation.js'
 import { searchConsumers } from './consumer-places.js'
 import { type Context, whyFailed } from './erasure.js'
 import { type Finding, type IsKept, isShown, notReached, selectFindings } from './finding.js'
-import { collectKept, findKeptEvents } from './kept-events.js'
+import { findKeptEvents, keepAfterFailures } from './kept-events.js'
 import { eraseLetters, type LettersFinding, type ReadLetters } from './letters-place.js'
 import { eraseNotices, eraseRows } from './outbox-places.js'
 import { hasUndelivered, type Result } from './result.js'
@@ -26,20 +26,20 @@ export async function applyPlans(
   const step = (found: readonly Finding[], work: Work): Promise<readonly Finding[]> =>
     runStep(context, found, work, feedback)
 
-  const { isKept: isKeptSoFar } = findKeptEvents(plans, [])
-  const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), isKeptSoFar, feedback)
-  const { isKept, unlisted: explained } = findKeptEvents(plans, unlisted)
+  const erased: Finding[] = []
+  const keptSoFar = (): IsKept => findKeptEvents(plans, erased)
+  const unlisted = await eraseConsumers(context, all('unlisted').filter(isShown), keptSoFar(), feedback)
   // After an interruption, every event stays, so no source needs to be named.
-  const erased = [...(feedback.isInterrupted() ? unlisted : explained)]
+  erased.push(...(feedback.isInterrupted() ? unlisted : keepAfterFailures(plans, unlisted)))
+  // A row that is left keeps its dead letters, but not its archived copy. So a failing table cannot block the archive.
+  const isKept = keptSoFar()
   for (const found of all('table')) {
     // If the step fails, any of its rows may be left.
     const untouched = { ...found, kept: found.rows.map(({ eventId }) => eventId) }
     erased.push(...(await step([untouched], async () => [await eraseRows(context, found, isKept, feedback)])))
   }
-  const isLeft = collectKept(erased)
-  const keepsLetters: IsKept = (...event) => isKept(...event) || isLeft(...event)
   erased.push(...(await step(all('notices'), () => eraseNotices(context, aggregates, feedback))))
-  erased.push(...(await eraseConsumers(context, all('listed'), keepsLetters, feedback)))
+  erased.push(...(await eraseConsumers(context, all('listed'), keptSoFar(), feedback)))
   if (archive) erased.push(...(await step(all('archive'), () => archive.erase(isKept, feedback))))
   const checked = [...all('older'), ...all('folders'), ...all('queues'), ...all('former')]
   // After an interruption, the last step has already failed every aggregate.

@@ -23,29 +23,27 @@ interface Searched {
   readonly places: Readonly<Record<'queues' | 'listed' | 'former' | 'older', readonly Finding[]>>
 }
 
-interface KeptEvents {
-  readonly isKept: IsKept
-  /** The given results. One that failed has gained a gap that says which sources' events stay. */
-  readonly unlisted: readonly Finding[]
-}
-
-/** @param erased the results of erasing the dead letters of unlisted sources' consumers */
-export function findKeptEvents(plans: readonly Searched[], erased: readonly Finding[]): KeptEvents {
-  const unlisted = plans.flatMap(({ aggregate, erasure }) =>
-    selectFindings(erased, aggregate).map((one) => (isReached(one) ? one : keepUnlistedEvents(erasure, one))),
-  )
+/** @param erased the results of the steps so far */
+export function findKeptEvents(plans: readonly Searched[], erased: readonly Finding[]): IsKept {
   const searched = plans.flatMap(({ places: { queues, listed, former, older } }) => [
     ...queues,
     ...listed,
     ...former,
     ...older,
   ])
-  return { isKept: collectKept([...searched, ...unlisted]), unlisted }
-}
-
-export function collectKept(findings: readonly Finding[]): IsKept {
-  const keepers = findings.flatMap(({ aggregate, kept = [] }) =>
+  const keepers = [...searched, ...erased].flatMap(({ aggregate, kept = [] }) =>
     kept.length > 0 ? { aggregate, ids: new Set(kept) } : [],
   )
   return (aggregate, eventId) => keepers.some((one) => one.aggregate === aggregate && one.ids.has(eventId))
+}
+
+/**
+ * Each result that has failed keeps the events of unlisted sources, and gains a gap that says so.
+ *
+ * @param erased the results of erasing the dead letters of those sources' consumers
+ */
+export function keepAfterFailures(plans: readonly Searched[], erased: readonly Finding[]): Finding[] {
+  return plans.flatMap(({ aggregate, erasure }) =>
+    selectFindings(erased, aggregate).map((one) => (isReached(one) ? one : keepUnlistedEvents(erasure, one))),
+  )
 }

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import type { Erasure } from '../../../commands/erase/erasure.js'
 import { emptyFinding, type Finding, listNotReached, notReached } from '../../../commands/erase/finding.js'
-import { findKeptEvents } from '../../../commands/erase/kept-events.js'
+import { findKeptEvents, keepAfterFailures } from '../../../commands/erase/kept-events.js'
 
 const aggregate = { aggregateType: 'Order', aggregateId: '7' }
 const other = { aggregateType: 'Order', aggregateId: '8' }
@@ -26,7 +26,7 @@ function keptIds(
   erased: readonly Finding[] = [],
   of = aggregate,
 ): string[] {
-  const { isKept } = findKeptEvents([plan], erased)
+  const isKept = findKeptEvents([plan], keepAfterFailures([plan], erased))
   return Object.keys(EVENTS).filter((eventId) => isKept(of, eventId))
 }
 
@@ -45,7 +45,7 @@ it("does not keep another aggregate's event that has the same ID", () => {
 it("keeps only the unlisted source's events if their consumer's letters could not be erased, and says so", () => {
   const failed = finding({ gaps: [notReached('denied')] })
   expect(keptIds(planWith(), [failed])).toEqual(['unlisted'])
-  expect(findKeptEvents([planWith()], [failed]).unlisted.map(listNotReached)).toEqual([
+  expect(keepAfterFailures([planWith()], [failed]).map(listNotReached)).toEqual([
     ['denied', expect.stringContaining('the events of billing are kept')],
   ])
 })
