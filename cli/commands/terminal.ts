@@ -116,16 +116,12 @@ export async function terminalQuestion(
   question: string,
   { input, output }: PromptStreams = { input: process.stdin, output: process.stderr },
 ): Promise<string> {
-  const terminal = createInterface({ input, output, terminal: true })
+  using terminal = createInterface({ input, output, terminal: true })
   const closed = new Promise<string>((resolve) => {
     terminal.once('close', () => resolve(''))
   })
-  try {
-    // Ctrl-C rejects the question. After Ctrl-D it never settles, so we also wait for the interface to close.
-    return await Promise.race([terminal.question(question).catch(() => ''), closed])
-  } finally {
-    terminal.close()
-  }
+  // Ctrl-C rejects the question. After Ctrl-D it never settles, so we also wait for the interface to close.
+  return await Promise.race([terminal.question(question).catch(() => ''), closed])
 }
 
 const runningPlace: AsyncLocalStorage<() => Promise<string>> = new AsyncLocalStorage()

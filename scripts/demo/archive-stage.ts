@@ -5,6 +5,7 @@ import {
   type UpdateScheduleInput,
 } from '@aws-sdk/client-scheduler'
 import type { LocalCloud } from 'serverless-outbox/local'
+import { disposable } from '../../cli/commands/shared/aws/disposable.js'
 import type { BrokenEvent } from './dead-letter-stage.js'
 import { type HandlerStage, showCommand } from './handler-stage.js'
 
@@ -41,13 +42,9 @@ export async function runArchive(stage: HandlerStage, event: BrokenEvent): Promi
 
 /** A jump of the clock would otherwise start every run that it passes. */
 export async function disableSchedules(cloud: LocalCloud): Promise<void> {
-  const scheduler = new SchedulerClient(cloud.clientConfig)
-  try {
-    for (const { ref: Name } of cloud.resources('AWS::Scheduler::Schedule')) {
-      const schedule = (await scheduler.send(new GetScheduleCommand({ Name }))) as UpdateScheduleInput
-      await scheduler.send(new UpdateScheduleCommand({ ...schedule, State: 'DISABLED' }))
-    }
-  } finally {
-    scheduler.destroy()
+  using scheduler = disposable(new SchedulerClient(cloud.clientConfig))
+  for (const { ref: Name } of cloud.resources('AWS::Scheduler::Schedule')) {
+    const schedule = (await scheduler.send(new GetScheduleCommand({ Name }))) as UpdateScheduleInput
+    await scheduler.send(new UpdateScheduleCommand({ ...schedule, State: 'DISABLED' }))
   }
 }

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline'
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda'
 import { build } from 'esbuild'
 import type { Overview } from '../../cli/commands/local/overview.js'
+import { disposable } from '../../cli/commands/shared/aws/disposable.js'
 import { nodeFlags } from '../../local/cloud/services/lambda/function/node-flags.js'
 import { copyIntoApp, runCommand, type Trial } from './trial.js'
 
@@ -119,10 +120,8 @@ export async function runLocalCloud(program: string, cwd: string, nodeOptions = 
 
 async function invokeSweeper({ endpoint, region, credentials, functions }: Overview): Promise<void> {
   const [, FunctionName] = Object.entries(functions).find(([path]) => path.includes('Sweeper')) ?? []
-  const lambda = new LambdaClient({ endpoint, region, credentials })
-  const { FunctionError, Payload } = await lambda
-    .send(new InvokeCommand({ FunctionName, Payload: '{}' }))
-    .finally(() => lambda.destroy())
+  using lambda = disposable(new LambdaClient({ endpoint, region, credentials }))
+  const { FunctionError, Payload } = await lambda.send(new InvokeCommand({ FunctionName, Payload: '{}' }))
   if (FunctionError !== undefined) throw new Error(`The sweeper failed: ${Payload?.transformToString()}`)
 }
 

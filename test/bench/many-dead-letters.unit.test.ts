@@ -41,7 +41,7 @@ function setUp(letters: MemoryLetters, maxRead?: number) {
   vi.spyOn(S3Client.prototype, 'send').mockImplementation(letters.send as never)
   const source = new DeadLetters(clients, consumer, { maxRead }, new FakeClock())
   onTestFinished(() => {
-    source.close()
+    source[Symbol.dispose]()
     clients.close()
   })
   return {

@@ -14,6 +14,7 @@ import {
   paginateListSubscribers,
 } from '@aws-sdk/client-eventbridgev2'
 import { errorName, isNotFound } from '../../../lib/errors.js'
+import { disposable } from '../../commands/shared/aws/disposable.js'
 import { CannotRun, type CheckContext, type ClientSettings } from '../check.js'
 import { poll } from './context.js'
 
@@ -105,7 +106,7 @@ export async function deleteExtraSubscribers(
   { Bus: EventBusArn, StackName, Region }: Readonly<Record<string, string>>,
   { settings, pause }: CleanUpAccount,
 ): Promise<void> {
-  const client = new EventBridgeV2Client(settings)
+  using client = disposable(new EventBridgeV2Client(settings))
   const left: (string | undefined)[] = []
   try {
     const NamePrefix = `${StackName}-${EXTRA_STACK}-`
@@ -121,8 +122,6 @@ export async function deleteExtraSubscribers(
       `The bus may still have subscribers (${errorName(cause)}). Delete them before the stack, with the same profile.${commands.join('')}`,
       { cause },
     )
-  } finally {
-    client.destroy()
   }
 }
 

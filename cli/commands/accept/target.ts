@@ -10,6 +10,7 @@ import { CliError, errorLine } from '../errors.js'
 import { assertEndpointVariable, withCallNames } from '../shared/aws/clients.js'
 import { type ConnectionSettings, connectionSettings } from '../shared/aws/connection.js'
 import { resolveCredentials } from '../shared/aws/credentials.js'
+import { disposable } from '../shared/aws/disposable.js'
 import type { AcceptOptions } from './options.js'
 
 /** Where a run takes place: an AWS account or a local cloud. */
@@ -56,7 +57,7 @@ export async function awsTarget(
   const connection = { ...patience(timeout), region: options.region }
   const credentials = await resolveCredentials({ ...connection, maxAttempts: 3, profile: options.profile })
   const given = { ...connection, profile, credentials }
-  const sts = withCallNames(new STSClient({ ...given, maxAttempts: 3 }))
+  using sts = disposable(withCallNames(new STSClient({ ...given, maxAttempts: 3 })))
   let endpoint: string | undefined
   const resolve = sts.config.endpointProvider
   sts.config.endpointProvider = (parameters, context) => {
@@ -80,8 +81,6 @@ export async function awsTarget(
     }
   } catch (error) {
     throw new CliError(describeError(error))
-  } finally {
-    sts.destroy()
   }
 }
 
@@ -136,7 +135,7 @@ const LAUNCH_REGION =
  * Regions would become outdated.
  */
 export async function customBusObstacle({ settings, region }: Target): Promise<Obstacle | undefined> {
-  const client = withCallNames(new EventBridgeV2Client({ ...settings, maxAttempts: 3 }))
+  using client = disposable(withCallNames(new EventBridgeV2Client({ ...settings, maxAttempts: 3 })))
   try {
     await client.send(new ListEventBusesCommand({}))
     return undefined
@@ -144,8 +143,6 @@ export async function customBusObstacle({ settings, region }: Target): Promise<O
     return /ENOTFOUND|UnknownOperation/.test(String(error)) && !LAUNCH_REGION.test(region)
       ? { reason: `The custom event bus is not available in ${region}. ${error}`, isProblem: false }
       : { reason: `The custom event bus cannot be used. ${describeError(error)}`, isProblem: true }
-  } finally {
-    client.destroy()
   }
 }
 

@@ -103,7 +103,7 @@ function archiveQuery<Found>(
   return {
     select: async (feedback) => {
       const bucket = archiveBucket(outbox, options.bucket)
-      const client = archiveClient(clients)
+      using client = archiveClient(clients)
       try {
         return await read(
           client,
@@ -112,8 +112,6 @@ function archiveQuery<Found>(
         )
       } catch (error) {
         throw explainArchiveError(error, bucket)
-      } finally {
-        client.destroy()
       }
     },
   }

@@ -42,7 +42,8 @@ export async function searchOtherFolders(
   { progress }: Feedback,
 ): Promise<FoldersFinding[]> {
   const { clients, outbox, options } = context
-  const [client, bucket] = [archiveClient(clients), archiveBucket(outbox)]
+  const bucket = archiveBucket(outbox)
+  using client = archiveClient(clients)
   const sources = parseSources(outbox.environment)
   const isOfSource = (line: Line): boolean => sources.some((source) => source === line['source'])
   const similar = new SimilarNames(...aggregates)
@@ -77,7 +78,6 @@ export async function searchOtherFolders(
       for (const { gaps } of findings) gaps.push(gap)
     }
   }
-  client.destroy()
   return findings.map((finding) => ({ ...finding, isOnlyChecked: true, copies, otherNames: similar.found }))
 }
 

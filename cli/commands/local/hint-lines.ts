@@ -26,16 +26,12 @@ export async function printHints(
   })
   const readRules = async (): Promise<void> => {
     const { endpoint, region, clientConfig, outputs } = cloud
-    const clients = awsClients({ region, endpointUrl: endpoint, credentials: clientConfig.credentials })
-    try {
-      // An outbox that was overlooked could cause a false hint, so one unread stack turns them all off.
-      const outboxes = await Promise.all(
-        Object.keys(outputs).map((stack) => outboxesOfStack(clients, stack)),
-      ).catch(() => [])
-      await watch.follow(clients, outboxes.flat())
-    } finally {
-      clients.close()
-    }
+    using clients = awsClients({ region, endpointUrl: endpoint, credentials: clientConfig.credentials })
+    // An outbox that was overlooked could cause a false hint, so one unread stack turns them all off.
+    const outboxes = await Promise.all(
+      Object.keys(outputs).map((stack) => outboxesOfStack(clients, stack)),
+    ).catch(() => [])
+    await watch.follow(clients, outboxes.flat())
   }
   await readRules()
   return readRules

@@ -7,6 +7,7 @@ import type { Feedback, Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { archiveClient } from '../shared/aws/archive.js'
 import type { AwsClients } from '../shared/aws/clients.js'
+import { disposable } from '../shared/aws/disposable.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
 import { QueueReader } from '../shared/aws/queue-reader.js'
 import { queueDepth, queueUrl } from '../shared/aws/queues.js'
@@ -108,8 +109,8 @@ export async function sendUndelivered(
   { isInterrupted, note, progress }: Feedback,
 ): Promise<Recovered> {
   const { clients, outbox, options } = run
-  const s3 = archiveClient(clients)
-  const sqs = new SQSClient({ ...clients.settings, maxAttempts: 1 })
+  using s3 = archiveClient(clients)
+  using sqs = disposable(new SQSClient({ ...clients.settings, maxAttempts: 1 }))
   const finder = new EventFinder({ clients, s3, outbox, mayScan: options.scan === true })
   const recovery = new Recovery({
     target: queueTarget({ client: sqs, ...consumer, eventBusArn, includedAt }),
@@ -121,15 +122,10 @@ export async function sendUndelivered(
     isInterrupted,
     onWait: ({ code, message }) => note(`waiting  ${code}: ${message}`),
   })
-  try {
-    const { deleted, kept, isHidden } = await drain(clients, undeliveredUrl, recovery, progress)
-    const { sent } = recovery
-    const failures = isHidden ? [...recovery.failures, { eventId: null, reason: HIDDEN }] : recovery.failures
-    return { sent, deleted, kept, failures, complete: kept === 0 && !recovery.isStopped }
-  } finally {
-    s3.destroy()
-    sqs.destroy()
-  }
+  const { deleted, kept, isHidden } = await drain(clients, undeliveredUrl, recovery, progress)
+  const { sent } = recovery
+  const failures = isHidden ? [...recovery.failures, { eventId: null, reason: HIDDEN }] : recovery.failures
+  return { sent, deleted, kept, failures, complete: kept === 0 && !recovery.isStopped }
 }
 
 /** Deletes each batch before it reads the next, because a FIFO queue holds back a group while part of it is in flight. */

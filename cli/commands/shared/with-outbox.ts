@@ -36,11 +36,9 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
   { withoutOutbox }: Needs = {},
 ): Promise<ExitCode> {
   const run = async (): Promise<ExitCode> => {
-    let close: (() => void) | undefined
     try {
       await warnOfIgnoredVariables(options, terminal)
-      const clients = awsClients(await awsPlace(options))
-      close = clients.close
+      using clients = awsClients(await awsPlace(options))
       // Checks the Region's spelling first, because CloudFormation would blame the credentials.
       if (options.stack !== undefined) await clients.region()
       const account = createAccount(clients)
@@ -66,8 +64,6 @@ export function withOutbox<Options extends OperateOptions & { readonly aggregate
     } catch (error) {
       terminal.error(printable(errorLine(error, options)))
       return EXIT_CODE.failed
-    } finally {
-      close?.()
     }
   }
   return withCommandTarget(options, () => trackDenials(run))

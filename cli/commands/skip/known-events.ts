@@ -101,8 +101,8 @@ async function deadLetters(
   { consumer, aggregate }: Look,
   options: SkipOptions,
 ): Promise<{ readonly letters: KnownEvent[]; readonly gaps: readonly string[] }> {
-  const source = new DeadLetters(clients, consumer, options, systemClock)
-  const survey = await source.survey({ filters: { aggregate } }).finally(() => source.close())
+  using source = new DeadLetters(clients, consumer, options, systemClock)
+  const survey = await source.survey({ filters: { aggregate } })
   const letters = survey.letters.flatMap(({ shown, position }): KnownEvent[] => {
     const { eventId, occurredAt, reason, aggregateType, aggregateId } = shown
     const isOurs = aggregateType === aggregate.aggregateType && aggregateId === aggregate.aggregateId

@@ -55,18 +55,14 @@ export class KeptLetters {
 
   /** Reads each object only once. Its key is not enough, because the key of a bare event does not name the event. */
   async #read(name: string): Promise<Map<string, string | undefined>> {
-    const bucket = new LetterBucket(this.#clients, name)
+    using bucket = new LetterBucket(this.#clients, name)
     const readEventId = async (key: string): Promise<string | undefined> => {
       const letter = await bucket.read(key)
       return letter && (this.#ids.inMessage(letter.body) ?? letter.messageId)
     }
-    try {
-      const eventIds = new Map<string, string | undefined>()
-      for (const key of await bucket.keys())
-        eventIds.set(key, this.#eventIds.get(key) ?? (await readEventId(key)))
-      return eventIds
-    } finally {
-      bucket.close()
-    }
+    const eventIds = new Map<string, string | undefined>()
+    for (const key of await bucket.keys())
+      eventIds.set(key, this.#eventIds.get(key) ?? (await readEventId(key)))
+    return eventIds
   }
 }

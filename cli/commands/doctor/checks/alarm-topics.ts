@@ -6,6 +6,7 @@ import { ignoreDenials } from '../../denied-reads.js'
 import { errorLine, isDenied } from '../../errors.js'
 import { awsCommand } from '../../printed-command.js'
 import { type AwsClients, withCallNames } from '../../shared/aws/clients.js'
+import { disposable } from '../../shared/aws/disposable.js'
 import { queueName } from '../../shared/deployment/consumer-queue.js'
 import { plural } from '../../text.js'
 import { type Answer, type Check, ok, problem, unknown, warning } from '../check.js'
@@ -87,10 +88,6 @@ function judgeSubscriptions(name: string, arn: string, attributes: Record<string
 async function readAttributes({ settings }: AwsClients, TopicArn: string): Promise<Record<string, string>> {
   // Imported lazily, because only an app with a topic needs this client.
   const { GetTopicAttributesCommand, SNSClient } = await import('@aws-sdk/client-sns')
-  const sns = withCallNames(new SNSClient(settings))
-  try {
-    return (await sns.send(new GetTopicAttributesCommand({ TopicArn }))).Attributes ?? {}
-  } finally {
-    sns.destroy()
-  }
+  using sns = disposable(withCallNames(new SNSClient(settings)))
+  return (await sns.send(new GetTopicAttributesCommand({ TopicArn }))).Attributes ?? {}
 }

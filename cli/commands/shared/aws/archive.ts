@@ -7,6 +7,7 @@ import { CliError, isDenied } from '../../errors.js'
 import type { Feedback } from '../../operation.js'
 import { inlineCommand } from '../../printed-command.js'
 import { type AwsClients, withCallNames } from './clients.js'
+import { disposable } from './disposable.js'
 import type { OutboxResources } from './find-outbox.js'
 
 export function hasArchive({ environment }: OutboxResources): boolean {
@@ -47,8 +48,8 @@ export function warnOfUnread({ note }: Pick<Feedback, 'note'>): (key: string) =>
 }
 
 /** Creates the S3 client that reads the archive. */
-export function archiveClient({ settings }: AwsClients): S3Client {
-  return withCallNames(s3Client(settings))
+export function archiveClient({ settings }: AwsClients): S3Client & Disposable {
+  return disposable(withCallNames(s3Client(settings)))
 }
 
 /** Adds the fix to S3's errors, which name neither the bucket nor the permission. A ReplayError keeps its message. */

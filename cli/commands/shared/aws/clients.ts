@@ -17,6 +17,7 @@ import { shellWord } from '../../text.js'
 import { type ConnectionSettings, connectionSettings, type TimeLimits } from './connection.js'
 import { type CredentialProvider, resolveCredentials } from './credentials.js'
 import type { CustomBusApi } from './custom-bus.js'
+import { disposable } from './disposable.js'
 import { withPatientReads } from './patient-reads.js'
 
 /** The SDK makes three attempts. */
@@ -42,7 +43,7 @@ interface ClientSettings {
   readonly credentials?: AwsPlace['credentials']
 }
 
-export interface AwsClients {
+export interface AwsClients extends Disposable {
   readonly settings: ClientSettings
   readonly cloudFormation: CloudFormationClient
   readonly cloudWatch: CloudWatchClient
@@ -58,6 +59,7 @@ export interface AwsClients {
   readonly region: () => Promise<string>
   /** The caller's ARN, to record who acted. https://docs.aws.amazon.com/STS/latest/APIReference/API_GetCallerIdentity.html */
   readonly caller: () => Promise<string>
+  /** For clients that outlive the function that created them. Otherwise write `using`. */
   readonly close: () => void
 }
 
@@ -93,6 +95,9 @@ export function awsClients(
     sqs,
     sts,
   ]
+  const close = (): void => {
+    for (const client of open) client.destroy()
+  }
   return {
     settings,
     cloudFormation,
@@ -111,9 +116,8 @@ export function awsClients(
     sqs,
     region: usedRegion,
     caller: async () => (await sts.send(new GetCallerIdentityCommand({}))).Arn ?? 'unknown',
-    close: () => {
-      for (const client of open) client.destroy()
-    },
+    close,
+    [Symbol.dispose]: close,
   }
 }
 
@@ -192,10 +196,6 @@ export async function awsPlace({ local, profile, region, endpointUrl }: OperateO
 
 /** Asks the SDK, which knows all the variables and profile settings. This client never connects. */
 async function isSqsEndpointConfigured(): Promise<boolean> {
-  const client = new SQSClient({ defaultsMode: 'standard' })
-  try {
-    return Boolean(await client.config.serviceConfiguredEndpoint?.())
-  } finally {
-    client.destroy()
-  }
+  using client = disposable(new SQSClient({ defaultsMode: 'standard' }))
+  return Boolean(await client.config.serviceConfiguredEndpoint?.())
 }

@@ -186,7 +186,7 @@ export async function eventsInArchive(
       `Parts of the archive are not readable as events. ${inlineCommand('archive cat')} names them.`,
     )
   const place = { bucket: archiveBucket(outbox), outboxName: outbox.name, onUnread }
-  const client = archiveClient(clients)
+  using client = archiveClient(clients)
   try {
     if (since === undefined && !(await isSmall(client, place, { until })))
       gaps.add(
@@ -200,8 +200,6 @@ export async function eventsInArchive(
       }
   } catch (error) {
     gaps.add(`Cannot read the archive: ${errorLine(explainArchiveError(error, place.bucket), options)}.`)
-  } finally {
-    client.destroy()
   }
   return { events, gaps: [...gaps] }
 }

@@ -17,7 +17,7 @@ function read(bytes: Uint8Array): Promise<unknown> {
   const bucket = new LetterBucket(clients, 'kept')
   onTestFinished(() => {
     s3.restore()
-    bucket.close()
+    bucket[Symbol.dispose]()
     clients.close()
   })
   return bucket.read('key').catch((error: unknown) => errorLine(error, {}))
