@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import type { TransactWriteItemsInput } from '@aws-sdk/client-dynamodb'
 import { build } from 'esbuild'
+import { nodeFlags } from '../../local/cloud/services/lambda/function/node-flags.js'
 import { LOOPBACK_ONLY } from '../offline/environment.js'
+import { OLDEST_SDK } from './old-lock.js'
 import { copyIntoApp, newProject, npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
 /** Modules that must not end up in a service's bundle. */
@@ -36,8 +38,10 @@ export async function bundleService(trial: Trial): Promise<string> {
 }
 
 /** Stands in for the SDK in Lambda's runtime, which is older than the one on npm. */
-const LAMBDA_SDK = '3.927.0'
-const OLD_SDKS = ['3.405.0', LAMBDA_SDK]
+const LAMBDA_SDK = OLDEST_SDK.version
+/** The release before the oldest that the package allows. */
+const REFUSED_SDK = '3.927.0'
+const OLD_SDKS = [REFUSED_SDK, LAMBDA_SDK]
 
 /** Outside the app, so that nothing in it can fall back on the app's newer SDK. */
 const sdkFolder = ({ folder }: Trial, version: string): string => join(folder, `../sdk-${version}`)
@@ -53,14 +57,17 @@ export async function installOldSdks(trial: Trial): Promise<string> {
 export async function useOldClients(trial: Trial): Promise<string> {
   await copyIntoApp(trial, 'events.mjs')
   const program = await copyIntoApp(trial, 'old-client.mjs')
-  for (const version of OLD_SDKS)
-    for (const kind of ['plain', 'document'])
-      await expectTransaction(
+  for (const kind of ['plain', 'document']) {
+    const write = (version: string): Promise<void> =>
+      expectTransaction(
         `A ${kind} client of ${version}`,
         [program, sdkFolder(trial, version), kind],
         trial.folder,
       )
-  return `Outbox writes through the plain and the document clients of ${OLD_SDKS.join(' and ')}`
+    await write(LAMBDA_SDK)
+    await assert.rejects(write(REFUSED_SDK), /Expected `client` to be from release 3\.928 or later/)
+  }
+  return `Outbox writes through the plain and the document clients of ${LAMBDA_SDK}, and refuses those of ${REFUSED_SDK}`
 }
 
 const INVOKE = `import assert from 'node:assert'
@@ -75,9 +82,29 @@ export async function runFunctions(trial: Trial): Promise<string> {
   const printed = await runCommand('node', ['functions-app.mjs', join(runtime, 'out')], { cwd: trial.folder })
   const { bundles, event }: { bundles: [way: string, file: string][]; event: unknown } = JSON.parse(printed)
   // Runs as a module, because a script would define a global `require` that an ESM function does not have.
-  for (const [way, file] of bundles)
-    await expectTransaction(way, ['--input-type=module', '-e', INVOKE, file, JSON.stringify(event)], runtime)
-  return `consume and write: ${bundles.map(([way]) => way).join(', ')}`
+  const node = [...nodeFlags(), '--input-type=module', '-e', INVOKE]
+  const invoke = (way: string, file: string, cwd: string): Promise<void> =>
+    expectTransaction(way, [...node, file, JSON.stringify(event)], cwd)
+  for (const [way, file] of bundles) await invoke(way, file, runtime)
+  await invoke(UNBUNDLED, await compileUnbundled(trial), trial.folder)
+  return `consume and write with Lambda's flags: ${[...bundles.map(([way]) => way), UNBUNDLED].join(', ')}`
+}
+
+const UNBUNDLED = 'CommonJS that requires the package'
+
+/** Lambda cannot require an ES module, so this function gets the CommonJS build. @returns its path */
+async function compileUnbundled({ folder }: Trial): Promise<string> {
+  const outfile = join(folder, 'unbundled.cjs')
+  const entryPoints = [join(folder, 'function.mjs')]
+  await build({
+    entryPoints,
+    outfile,
+    bundle: true,
+    packages: 'external',
+    platform: 'node',
+    logLevel: 'silent',
+  })
+  return outfile
 }
 
 /** Runs Node against a server on loopback, which must receive one transaction with the order and its event. */
