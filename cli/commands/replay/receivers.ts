@@ -1,7 +1,7 @@
 import { isNotFound } from '../../../lib/errors.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { CliError, isDenied } from '../errors.js'
-import type { Consumer, ConsumerAddress } from '../shared/deployment/consumer.js'
+import { type Consumer, type ConsumerAddress, NoMapping } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import { getsReplay } from './forgotten-events.js'
@@ -11,17 +11,23 @@ import { getsReplay } from './forgotten-events.js'
  * the replay's checks then miss a consumer.
  *
  * @param to the consumer, unless the replay goes to the bus
+ * @param onNoMapping gets each consumer whose queue keeps the events, although no function reads it now
  * @throws the SDK's error
  */
 export async function findReceivers(
   deployment: Deployment,
   to: ConsumerAddress | undefined,
+  onNoMapping?: (address: ConsumerAddress) => void,
 ): Promise<Consumer[]> {
   const onBus = to === undefined ? await findSubscribedRoutes(deployment).catch(skipIfLasting) : undefined
   for (const { error } of onBus?.unread ?? []) skipIfLasting(error)
   const consumers = await mapConcurrently(
     to === undefined ? (onBus?.routes ?? []).filter((one) => getsReplay(one)) : [to],
-    (address: ConsumerAddress) => deployment.consumer(address).catch(skipIfLasting),
+    (address: ConsumerAddress) =>
+      deployment.consumer(address).catch((error: unknown) => {
+        if (error instanceof NoMapping) onNoMapping?.(address)
+        return skipIfLasting(error)
+      }),
     { concurrency: CONCURRENT_CONSUMERS },
   )
   return consumers.filter((consumer) => consumer !== undefined)

@@ -1,5 +1,5 @@
 import { DisableRuleCommand, EnableRuleCommand } from '@aws-sdk/client-eventbridge'
-import { AwsError } from 'serverless-outbox/local'
+import { AwsError, jsonResponse } from 'serverless-outbox/local'
 import { describe, expect, it } from 'vitest'
 import { type Deployed, order, setUp } from '../verify/set-up.js'
 
@@ -76,6 +76,18 @@ describe('a consumer that can publish', () => {
       error: expect.stringContaining('Not everything in this app was checked'),
     })
     expect(await effects('Cache', 'd')).toEqual([1, 1])
+  })
+
+  it('gets nothing while its queue has no mapping, which hides its function', async () => {
+    await publish(order('Seen', 'unmapped', 1))
+    const restore = cloud.intercept((call, next) =>
+      call.operation === 'ListEventSourceMappings' ? jsonResponse({ EventSourceMappings: [] }) : next(),
+    )
+    expect(await replay('--aggregate Order/unmapped').finally(restore)).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/cannot tell whether Cache can publish.*Nothing was sent/s),
+    })
+    expect(await effects('Cache', 'unmapped')).toEqual([1])
   })
 
   it.each(['ListRules', 'ListTargetsByRule'])(
