@@ -8,36 +8,76 @@ import { measureCpu } from './shared/function-process.js'
 import { startServices } from './shared/services.js'
 import { stubTable } from './shared/stubs.js'
 
-/** Invocations per round. */
-const INVOCATIONS = 200
 export const ORDERS: readonly NewOrder[] = Array.from({ length: 20 }, (_, index) => order(index))
 
-/** Measures the CPU time that `outbox.transact` adds to its SDK calls, for an order and one event. */
+/** This many lines make an order of 300 KB. */
+const LARGE_ORDER_LINES = 3_000
+
+interface Comparison {
+  /** The names of two modules in `bench/handlers`. */
+  readonly handlers: readonly [outbox: string, raw: string]
+  /** Per round. */
+  readonly invocations: number
+  /** The lines of the order that a read finds. @default - none */
+  readonly lines?: number
+  /** The names of the outbox's time, the raw time, and their ratio. */
+  readonly names: readonly [outbox: string, raw: string, ratio: string]
+}
+
+const COMPARISONS: readonly Comparison[] = [
+  {
+    handlers: ['transact', 'raw-transaction'],
+    invocations: 200,
+    names: ['CPU of a transaction', 'CPU of the raw call', 'CPU, transaction / raw call'],
+  },
+  {
+    handlers: ['transact-with-get', 'raw-get-and-transaction'],
+    invocations: 200,
+    names: ['CPU with tx.get', 'CPU of the two raw calls', 'CPU, with tx.get / two raw calls'],
+  },
+  {
+    handlers: ['transact-with-get', 'raw-get-and-transaction'],
+    invocations: 3,
+    lines: LARGE_ORDER_LINES,
+    names: namesOf('an item of 300 KB'),
+  },
+  { handlers: ['transact-many', 'raw-transaction'], invocations: 20, names: namesOf('100 actions') },
+  {
+    handlers: ['own-transaction', 'raw-transaction'],
+    invocations: 100,
+    names: namesOf('batch() of ten events'),
+  },
+]
+
+function namesOf(subject: string): Comparison['names'] {
+  return [`${subject}: CPU`, `${subject}: CPU, raw`, `${subject}: CPU, outbox / raw`]
+}
+
+/** Measures the CPU time that the outbox adds to a writer's SDK calls. */
 export async function write(run: BenchRun): Promise<readonly Figure[]> {
-  run.log('Writing orders …')
-  const writing = await compare('transact', 'raw-transaction', run)
-  run.log('Reading and changing orders …')
-  const reading = await compare('transact-with-get', 'raw-get-and-transaction', run)
-  return [
-    figure('CPU of a transaction', median(writing.outbox), 'ms'),
-    figure('CPU of the raw call', median(writing.raw), 'ms'),
-    figure('CPU, transaction / raw call', ratio(writing.outbox, writing.raw), '×'),
-    figure('CPU with tx.get', median(reading.outbox), 'ms'),
-    figure('CPU of the two raw calls', median(reading.raw), 'ms'),
-    figure('CPU, with tx.get / two raw calls', ratio(reading.outbox, reading.raw), '×'),
-  ]
+  const figures: Figure[] = []
+  for (const comparison of COMPARISONS) {
+    const [ofOutbox, ofRaw, ofRatio] = comparison.names
+    run.log(`Writing orders (${ofOutbox}) …`)
+    const { outbox, raw } = await compare(comparison, run)
+    figures.push(
+      figure(ofOutbox, median(outbox), 'ms'),
+      figure(ofRaw, median(raw), 'ms'),
+      figure(ofRatio, ratio(outbox, raw), '×'),
+    )
+  }
+  return figures
 }
 
 /** The raw handler is given the transactions that the outbox's handler has sent. */
 async function compare(
-  outboxHandler: string,
-  rawHandler: string,
+  { handlers: [outboxHandler, rawHandler], invocations, lines }: Comparison,
   { bundler, isTiny }: BenchRun,
 ): Promise<Record<'outbox' | 'raw', readonly number[]>> {
   const transactions: TransactWriteCommandInput[] = []
   let isRecording = true
   const services = await startServices({
-    dynamodb: stubTable([marshall(placedOrder())]),
+    dynamodb: stubTable([marshall(placedOrder(lines))]),
     onRequest: (operation, body) => {
       if (isRecording && operation === 'TransactWriteItems') transactions.push(toTransactionInput(body))
     },
@@ -49,12 +89,13 @@ async function compare(
   ])
   try {
     await outbox.load(ORDERS)
-    await outbox.run(ORDERS.length)
+    // More transactions would only fill the raw handler's heap, and slow its garbage collector.
+    await outbox.run(Math.min(ORDERS.length, invocations))
     isRecording = false
     await raw.load(transactions)
     const workloads = {
-      outbox: { fn: outbox, invocations: INVOCATIONS, events: 1 },
-      raw: { fn: raw, invocations: INVOCATIONS, events: 1 },
+      outbox: { fn: outbox, invocations, events: 1 },
+      raw: { fn: raw, invocations, events: 1 },
     }
     return await measureCpu(workloads, { isTiny })
   } finally {
@@ -73,7 +114,7 @@ function order(index: number): NewOrder {
 }
 
 /** The stub returns this item for every order. */
-function placedOrder(): object {
+function placedOrder(lines: number | undefined): object {
   const { orderId, ...data } = order(0)
   return {
     pk: `ORDER#${orderId}`,
@@ -82,6 +123,18 @@ function placedOrder(): object {
     status: 'placed',
     version: 1,
     obRevision: 'r'.repeat(12),
+    ...(lines !== undefined && { lines: Array.from({ length: lines }, (_, index) => orderLine(index)) }),
+  }
+}
+
+/** It has 100 bytes, as DynamoDB counts them. */
+function orderLine(index: number): object {
+  return {
+    sku: `sku-${String(index).padStart(8, '0')}`,
+    name: 'x'.repeat(40),
+    quantity: 1 + (index % 9),
+    priceCents: 1_000 + index,
+    isGift: false,
   }
 }
 
