@@ -19,6 +19,7 @@ import { type Attributes, type ItemAddress, type TransactItem, targets } from '.
 import { addAssignment, namedAttributes, withoutActionsOn } from '../update-expression.js'
 import type { Read, StoredItem } from './read-set.js'
 import { REVISION } from './revision.js'
+import { isAsSeen } from './seen-item.js'
 import { withStoredDigits } from './stored-digits.js'
 
 /** A guard on this many attributes leaves room for the caller's condition, within an expression's 4 KB and 300 operators. */
@@ -151,13 +152,13 @@ function changedAttributes(
   marshalled: StoredItem,
   marshallItem: (item: Attributes) => StoredItem,
 ): StoredItem {
-  const before = read.copy()
-  const changed = Object.entries(marshalled)
-    .filter(([name]) => isContent(read, name) && !isDeepStrictEqual(given[name], before?.[name]))
-    .flatMap(([name, value]) => {
-      const exact = withStoredDigits(name, given[name], before?.[name], read.stored?.[name])
-      return exact === given[name] ? [[name, value]] : Object.entries(marshallItem({ [name]: exact }))
-    })
+  const { stored = {}, see } = read
+  const changed = Object.entries(marshalled).flatMap(([name, value]) => {
+    const before = Object.hasOwn(stored, name) ? stored[name] : undefined
+    if (!isContent(read, name) || (before && isAsSeen(given[name], before, see))) return []
+    const exact = withStoredDigits(name, given[name], before, see)
+    return exact === given[name] ? [[name, value]] : Object.entries(marshallItem({ [name]: exact }))
+  })
   return Object.fromEntries(changed)
 }
 

@@ -1,12 +1,12 @@
 import { setImmediate } from 'node:timers/promises'
 import { type AttributeValue, GetItemCommand } from '@aws-sdk/client-dynamodb'
 import type { DynamoDBDocumentClient } from '@aws-sdk/lib-dynamodb'
-import { convertToNative, marshall, type unmarshallOptions } from '@aws-sdk/util-dynamodb'
+import { marshall } from '@aws-sdk/util-dynamodb'
 import { OutboxError } from '../../errors.js'
-import { shownKey } from '../../util/field-name.js'
 import { addressText, type ItemAddress } from '../transact-item.js'
 import { type FailedRead, withReadPermissions } from './read-mistakes.js'
 import { REVISION } from './revision.js'
+import { type See, seenItem, seenValue } from './seen-item.js'
 
 /** Taken at import, so that a test's fake timers cannot make a read hang. */
 const nextTurn = setImmediate
@@ -18,6 +18,8 @@ export type StoredItem = Record<string, AttributeValue>
 export interface Read extends ItemAddress {
   /** Undefined if there was no such item. */
   readonly stored: StoredItem | undefined
+  /** Returns a new copy of a stored value as the caller sees it. */
+  readonly see: See
   /** Returns a new copy of the item as the caller sees it. */
   readonly copy: () => Record<string, unknown> | undefined
   /** Set if the latest run has failed because the item had changed. The next run must not ignore that (reruns.ts). */
@@ -94,22 +96,7 @@ export class ReadSet {
     }
     const { [REVISION]: _, ...content } = stored ?? {}
     const options = this.#client.config.translateConfig?.unmarshallOptions ?? {}
-    // Without the clone, all copies would share their binary values.
-    return { TableName, Key, stored, copy: () => stored && toPlain(structuredClone(content), options) }
+    const see: See = (value) => seenValue(value, options)
+    return { TableName, Key, stored, see, copy: () => stored && seenItem(content, see) }
   }
-}
-
-/** @throws TypeError that names the attribute, because the SDK's error quotes its number */
-function toPlain(item: StoredItem, options: unmarshallOptions): Record<string, unknown> {
-  const attributes = Object.entries(item).map(([name, value]) => {
-    try {
-      return [name, convertToNative(value, options)]
-    } catch {
-      throw new TypeError(
-        `Expected \`${shownKey(name)}\` of the item of \`tx.get\` to have only numbers that JavaScript can hold. Pass a ` +
-          '`client` with `unmarshallOptions: { wrapNumbers: true }`, which reads any number',
-      )
-    }
-  })
-  return Object.fromEntries(attributes)
 }

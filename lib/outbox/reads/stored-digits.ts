@@ -11,6 +11,7 @@ import { invalidOption } from '../../errors.js'
 import { shownKey } from '../../util/field-name.js'
 import { isObject } from '../../util/guards.js'
 import { isMarshalledAsMap } from '../storable-copy.js'
+import type { See } from './seen-item.js'
 
 /** The stored texts of the numbers that were read as one value at one path, in their order. */
 type Digits = Map<string, string[]>
@@ -21,18 +22,17 @@ const EXACT_DIGITS = 15
 /**
  * Returns the attribute's new value, in which each untouched number has its stored digits again.
  *
- * @param before the attribute as the caller saw it
  * @throws OutboxError INVALID_CONFIGURATION if it is not known which of several numbers the caller has kept
  */
 export function withStoredDigits(
   attribute: string,
   given: unknown,
-  before: unknown,
   stored: AttributeValue | undefined,
+  see: See,
 ): unknown {
   if (stored === undefined || !hasLongNumber(stored)) return given
   const digits: Digits = new Map()
-  collect(stored, before, '', digits)
+  collect(stored, see(stored), '', digits)
   const uses = new Map<string, number>()
   const restored = restore(given, '')
   if ([...uses].some(([place, count]) => isAmbiguous(digits.get(place) ?? [], count)))
@@ -93,8 +93,9 @@ function pathTo(path: string, name: string): string {
   return path + JSON.stringify(name)
 }
 
-function hasLongNumber({ N = '', NS = [N], L, M }: AttributeValue): boolean {
-  return NS.some(isLong) || (L ?? Object.values(M ?? {})).some(hasLongNumber)
+function hasLongNumber({ N, NS, L, M }: AttributeValue): boolean {
+  if (N !== undefined) return isLong(N)
+  return NS?.some(isLong) ?? (L ?? (M && Object.values(M)))?.some(hasLongNumber) ?? false
 }
 
 function isLong(number: string): boolean {
