@@ -122,6 +122,33 @@ it("an item's size is counted after the client's `marshallOptions` are applied",
   expect(dynamodb.calls()).toHaveLength(1)
 })
 
+it.each([
+  ['plain values', {}, 0],
+  ['a fraction', { n: 0.5 }, 1 + 2],
+  ['a Set', { s: new Set(['a']) }, 1 + 1],
+])(
+  'an empty string that the client stores as NULL has one byte, in an item with %s',
+  async (_, more, bytes) => {
+    const client = DynamoDBDocumentClient.from(rawClient(), { marshallOptions: { convertEmptyValues: true } })
+    mockClient(client).on(TransactWriteCommand).resolves({})
+    const { outbox } = setUpOutbox({ client })
+    const text = 'x'.repeat(409_600 - 'paskctext'.length - 1 - REVISION_BYTES - 'e'.length - 1 - bytes)
+    const put = (text: string): Promise<void> =>
+      outbox.transact((tx) => tx.put({ Item: { pk: 'a', sk: 'c', e: '', text, ...more } }))
+    await put(text)
+    await expect(put(`${text}x`)).rejects.toMatchObject({ details: { actual: 409_601 } })
+  },
+)
+
+it('two keys are different items even if their values read alike when they are joined', async () => {
+  const { outbox, requests } = setUpOutbox()
+  await outbox.transact((tx) => {
+    tx.put({ Item: { pk: 'a string b', sk: 'c' } })
+    tx.put({ Item: { pk: 'a', sk: 'b string c' } })
+  })
+  expect(requests()).toHaveLength(1)
+})
+
 describe('the size of a transaction', () => {
   it('may not exceed 4 MB, including its events', async () => {
     const { outbox, requests } = setUpOutbox()

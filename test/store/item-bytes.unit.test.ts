@@ -38,27 +38,35 @@ describe('itemBytes', () => {
   ])('measures the number %s as %i bytes', (N, bytes) => {
     expect(itemBytes({ a: { N } })).toBe(1 + bytes)
   })
+
+  it('measures a whole number alike with and without a fraction of zero', () => {
+    for (const digits of ['1', '10', '12', '101', '1001', '10203'])
+      for (let N = digits; N.length <= 38; N += '0')
+        expect(itemBytes({ a: { N } }), N).toBe(itemBytes({ a: { N: `${N}.0` } }))
+  })
 })
 
 const ITEMS: readonly Record<string, unknown>[] = [
   {},
   { pk: 'ORDER#1', sk: 'ORDER', é: 'ü€😀', empty: '' },
   { zero: 0, one: 1, minus: -120, large: Number.MAX_SAFE_INTEGER },
+  { half: 0.5, price: -19.99, tiny: 1.5e-7 },
   { yes: true, no: false, none: null },
-  { list: [], map: {}, nested: { list: ['a', 1, [null, { b: -2 }], {}], é: [true] } },
+  { list: [], map: {}, nested: { list: ['a', '', 1, [null, { b: -2 }], {}], é: [true] } },
 ]
 
 const circle: unknown[] = []
 circle.push(circle)
 
 describe('plainBytes', () => {
-  it.each(ITEMS)('matches the size of the marshalled item: %j', (item) => {
-    expect(plainBytes(item)).toBe(itemBytes(marshall(item)))
+  it.each(ITEMS)('matches the size of the marshalled value: %j', (a) => {
+    expect(plainBytes(a, 0)).toBe(itemBytes(marshall({ a })) - 1)
+    expect(plainBytes(a, 1)).toBe(itemBytes(marshall({ a }, { convertEmptyValues: true })) - 1)
   })
 
   it.each([
     ['undefined', undefined],
-    ['a fraction', 0.5],
+    ['an infinite number', Number.NEGATIVE_INFINITY],
     ['NaN', Number.NaN],
     ['an unsafe integer', 2 ** 53],
     ['a bigint', 1n],
@@ -69,7 +77,7 @@ describe('plainBytes', () => {
     ['a function', () => 1],
     ['a circular list', circle],
   ])('returns undefined for %s at any depth, so that the client decides how to marshal it', (_, value) => {
-    expect([plainBytes({ value }), plainBytes({ a: [value] }), plainBytes({ a: { b: value } })]).toEqual([
+    expect([value, [value], { b: value }].map((each) => plainBytes(each, 0))).toEqual([
       undefined,
       undefined,
       undefined,
