@@ -1,5 +1,4 @@
 import { isObject } from '../util/guards.js'
-import { isPlainObject } from '../util/json.js'
 import { sharedState } from '../util/shared-state.js'
 import type { EventDefinition, OutboxEvent } from './event-types.js'
 import type { FieldHashes } from './second-run.js'
@@ -34,14 +33,16 @@ export function countCreatedEvents(): number {
 
 /** Marks an event as one that its definition has validated. */
 export function markValidated<Event extends OutboxEvent>(event: Event, findings: Findings): Event {
-  const value = { ...findings, serial: findings.serial ?? ++created().count }
+  const { hashes, oversizedBytes, shape, source, causeId, serial = ++created().count } = findings
+  // A spread that adds a member is slow.
+  const value: Record<keyof Findings, unknown> = { hashes, oversizedBytes, shape, source, causeId, serial }
   return Object.freeze(Object.defineProperty(event, VALIDATED, { value }))
 }
 
 /** Empty for a copy of an event. */
 export function findingsOf(event: OutboxEvent): Findings {
   const findings: unknown = Reflect.get(event, VALIDATED)
-  return isPlainObject(findings) ? findings : {}
+  return isObject(findings) ? findings : {}
 }
 
 /** Returns a copy of an event with some other values, which keeps what `create` found out. */

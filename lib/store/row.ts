@@ -2,6 +2,7 @@ import { hash } from 'node:crypto'
 import type { KeyNames } from '../environment.js'
 import { detailText, type EventPosition } from '../event/detail.js'
 import type { OutboxEvent } from '../event/event-types.js'
+import { timeText } from '../event/time-text.js'
 import { ATTRIBUTE, OWNER, type Owner, PARTITION_PREFIX } from './layout.js'
 import { randomSuffix } from './random-suffix.js'
 
@@ -116,7 +117,7 @@ export function withOwner(
  * writer's fence, because two workers never hold a row with the same value.
  */
 export function newFence(dueAt: number, random: string = randomSuffix()): string {
-  return `${new Date(dueAt).toISOString()}#${random}`
+  return `${timeText(new Date(dueAt))}#${random}`
 }
 
 /** The index has only keys, so the fence must tell a row that has its TTL from one that waits for an archive. */
@@ -175,16 +176,14 @@ export function newRow(
 ): Record<string, string> {
   const shard = shardOf(event.aggregateType, event.aggregateId)
   const scheduled = event.availableAt !== undefined
-  const row: Record<string, string> = {
-    ...keyAttributes(rowKey(event, origin.keys), origin.keys),
-    [ATTRIBUTE.source]: origin.source,
-    [ATTRIBUTE.type]: event.eventType,
-    [ATTRIBUTE.detail]: detailText(event, position, origin.correlationId, origin.contextSignature),
-    [ATTRIBUTE.time]: event.occurredAt,
-    [ATTRIBUTE.status]: 'PENDING',
-    [ATTRIBUTE.shard]: shardKey(scheduled ? OWNER.schedule : OWNER.relay, origin.region, shard),
-    [ATTRIBUTE.due]: newFence(event.availableAt?.getTime() ?? origin.now),
-  }
+  const row = keyAttributes(rowKey(event, origin.keys), origin.keys)
+  row[ATTRIBUTE.source] = origin.source
+  row[ATTRIBUTE.type] = event.eventType
+  row[ATTRIBUTE.detail] = detailText(event, position, origin.correlationId, origin.contextSignature)
+  row[ATTRIBUTE.time] = event.occurredAt
+  row[ATTRIBUTE.status] = 'PENDING'
+  row[ATTRIBUTE.shard] = shardKey(scheduled ? OWNER.schedule : OWNER.relay, origin.region, shard)
+  row[ATTRIBUTE.due] = newFence(event.availableAt?.getTime() ?? origin.now)
   if (event.aggregateVersion !== undefined)
     row[ATTRIBUTE.sequence] = sequence(event.aggregateVersion, position.eventIndex)
   if (origin.traceHeader !== undefined) row[ATTRIBUTE.trace] = origin.traceHeader

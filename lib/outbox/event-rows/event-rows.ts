@@ -30,8 +30,9 @@ export interface OutboxRowsOptions extends Omit<RowOrigin, 'correlationId' | 'co
  */
 export async function outboxRows(
   events: readonly OutboxEvent[],
-  { request, contextKeys, contextSigner, ...origin }: OutboxRowsOptions,
+  options: OutboxRowsOptions,
 ): Promise<Record<string, string>[]> {
+  const { request, contextKeys, contextSigner, keys, region, now, traceHeader } = options
   const seen = new Set<string>()
   for (const [index, event] of events.entries()) {
     assertValidatedEvent(event, index)
@@ -47,9 +48,7 @@ export async function outboxRows(
   }
 
   const chain = events[0]?.correlationId ?? events[0]?.eventId
-  const positions = new Map(
-    [...Map.groupBy(events.toSorted(byVersion), historyOf).values()].flatMap(positionsIn),
-  )
+  const positions = positionsOf(events)
   const rows: Record<string, string>[] = []
   const running = ambientCause.getStore()
   for (const [index, made] of events.entries()) {
@@ -65,8 +64,9 @@ export async function outboxRows(
     const correlationId = event.correlationId ?? (startsFlow ? undefined : chain) ?? event.eventId
     const contextSignature =
       event.context === undefined ? undefined : await signature(contextSigner, event, event.context)
-    const { source = origin.source } = findingsOf(event)
-    rows.push(newRow(event, position, { ...origin, source, correlationId, contextSignature }))
+    const { source = options.source } = findingsOf(event)
+    const origin = { keys, source, region, now, traceHeader, correlationId, contextSignature }
+    rows.push(newRow(event, position, origin))
   }
   return rows
 }
@@ -76,14 +76,18 @@ function historyOf({ aggregateType, aggregateId, aggregateVersion }: OutboxEvent
   return `${aggregateVersion === undefined ? 'unversioned' : 'versioned'}#${aggregateType}#${aggregateId}`
 }
 
-function positionsIn(history: readonly OutboxEvent[]): [OutboxEvent, EventPosition][] {
-  let firstOfVersion = 0
-  return history.map((event, eventIndex) => {
-    if (event.aggregateVersion !== history[firstOfVersion]?.aggregateVersion) firstOfVersion = eventIndex
-    const position = { eventIndex, eventCount: history.length }
-    const versionIndex = event.aggregateVersion === undefined ? 0 : eventIndex - firstOfVersion
-    return [event, versionIndex === 0 ? position : { ...position, versionIndex }]
-  })
+function positionsOf(events: readonly OutboxEvent[]): Map<OutboxEvent, EventPosition> {
+  const positions = new Map<OutboxEvent, EventPosition>()
+  for (const history of Map.groupBy(events.toSorted(byVersion), historyOf).values()) {
+    let firstOfVersion = 0
+    for (const [eventIndex, event] of history.entries()) {
+      if (event.aggregateVersion !== history[firstOfVersion]?.aggregateVersion) firstOfVersion = eventIndex
+      const position = { eventIndex, eventCount: history.length }
+      const versionIndex = event.aggregateVersion === undefined ? 0 : eventIndex - firstOfVersion
+      positions.set(event, versionIndex === 0 ? position : { ...position, versionIndex })
+    }
+  }
+  return positions
 }
 
 function byVersion(a: OutboxEvent, b: OutboxEvent): number {
