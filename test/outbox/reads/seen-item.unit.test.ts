@@ -28,15 +28,15 @@ const { stored } = fc.letrec((tie) => ({
 describe.each([{}, { wrapNumbers: true }, { wrapNumbers: String }])('with the options %o', (options) => {
   const see = (value) => seenValue(value, options)
 
-  it("a value is seen as the SDK's own conversion returns it", () => {
-    fc.assert(
+  it("a value is seen as the SDK's own conversion returns it", async () => {
+    await fc.assert(
       fc.property(stored, (value) => isDeepStrictEqual(see(value), convertToNative(value, options))),
       { numRuns: 1_000 },
     )
   })
 
-  it('a value counts as unchanged exactly if it is deeply equal to what was seen', () => {
-    fc.assert(
+  it('a value counts as unchanged exactly if it is deeply equal to what was seen', async () => {
+    await fc.assert(
       fc.property(
         stored,
         stored,
