@@ -66,6 +66,8 @@ describe('a value that the SDK would change', () => {
     ['a Date', new Date(0)],
     ['a URL', new URL('https://example.com/?token=secret')],
     ['a mixed Set', new Set(['secret', 1])],
+    ['a Set with NaN after a bigint', new Set([1n, Number.NaN])],
+    ['a Set with an inexact number after a bigint', new Set([1n, 2 ** 60])],
     ['a Set of objects', new Set([{ secret: 1 }])],
     ['a Map with an object as a key', new Map([[{}, 'secret']])],
     [
