@@ -1,9 +1,11 @@
 import { execFile } from 'node:child_process'
-import { stat } from 'node:fs/promises'
-import { pathToFileURL } from 'node:url'
+import { mkdtempDisposable, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { functionVariables } from './shared/environment.js'
+import { guideBundle } from './shared/guide-bundle.js'
 
 interface Comparison {
   readonly name: string
@@ -36,10 +38,13 @@ const STARTS = 21
 export async function coldStart({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const variables = functionVariables('http://127.0.0.1:1')
   const figures: Figure[] = []
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'outbox-bench-'))
   for (const { name, entry, baseline } of COMPARISONS) {
     log(`Starting the ${name} …`)
-    const bundle = await bundler.bundle(entry)
-    const baselineBundle = await bundler.bundle(baseline.entry)
+    const bundleOf = (file: string): Promise<string> =>
+      entry.startsWith('lambdas/') ? bundler.bundle(file) : guideBundle(file, folder.path)
+    const bundle = await bundleOf(entry)
+    const baselineBundle = await bundleOf(baseline.entry)
     const times: number[] = []
     const baselineTimes: number[] = []
     for (let start = 0; start < (isTiny ? 1 : STARTS); start += 1) {
@@ -62,17 +67,15 @@ export async function coldStart({ bundler, log, isTiny }: BenchRun): Promise<rea
 /** The child process times itself, so that Node's own start-up is not counted. */
 const PROGRAM = `
 const begin = performance.now()
-const { handler } = await import(process.argv[1])
+const { handler } = require(process.argv[1])
 if (typeof handler !== 'function') throw new Error('The bundle has no handler')
 console.log(performance.now() - begin)
 process.exit()`
 
-/** Measures how long a new process takes to import the bundle. Milliseconds. */
+/** Measures how long a new process takes to load the bundle. Milliseconds. */
 async function importTime(bundle: string, variables: Readonly<Record<string, string>>): Promise<number> {
-  const { stdout } = await promisify(execFile)(
-    process.execPath,
-    ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href],
-    { env: { PATH: process.env['PATH'], ...variables } },
-  )
+  const { stdout } = await promisify(execFile)(process.execPath, ['-e', PROGRAM, bundle], {
+    env: { PATH: process.env['PATH'], ...variables },
+  })
   return Number(stdout)
 }

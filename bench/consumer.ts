@@ -1,100 +1,88 @@
-import { stat } from 'node:fs/promises'
+import { mkdtempDisposable, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { entryOf, forgetfulTable, SCENES, type Scene, USUAL_BATCH } from './consumer/scenes.js'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { functionVariables } from './shared/environment.js'
-import { type FunctionProcess, measureCpu, type Workload } from './shared/function-process.js'
+import { FunctionProcess, measureCpu, type Workload } from './shared/function-process.js'
+import { guideBundle } from './shared/guide-bundle.js'
 import { consumedBetween, totalCalls } from './shared/meter.js'
-import { orderBatch } from './shared/order-batch.js'
-import { startServices } from './shared/services.js'
-import { stubTable } from './shared/stubs.js'
+import { type BenchServices, startServices } from './shared/services.js'
 
-const BASELINE = 'a hand-written inbox'
-/** The file of each handler, by its name in the figures. */
-const HANDLERS: Readonly<Record<string, string>> = {
-  createConsumer: 'consumer',
-  'createConsumer with order': 'consumer-with-order',
-  'createConsumer with batch': 'batch-consumer',
-  [BASELINE]: 'hand-written-inbox',
-  Powertools: 'powertools-consumer',
-}
-const NAMES = Object.keys(HANDLERS)
-/** These also get the batch of a quiet queue. */
-const WITH_ONE_MESSAGE = ['createConsumer', BASELINE]
-const entryOf = (name: string): string => `bench/handlers/${HANDLERS[name]}.ts`
-
-/** Batches per round. */
-const INVOCATIONS = 20
-const SINGLE_INVOCATIONS = 50
 const STARTS = 15
 
-type Start = (name: string) => Promise<FunctionProcess>
 type Times = Readonly<Record<string, readonly number[]>>
 
-/** Compares ways to skip duplicates, for batches of ten new events and of one. Each event writes one item. */
-export async function consumer({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
-  // The stub remembers nothing, so every event is new.
-  const services = await startServices({ dynamodb: stubTable([]) })
-  const variables = functionVariables(services.endpoint)
-  const start: Start = (name) => bundler.start({ entry: entryOf(name), variables })
-  const batch = orderBatch()
-  const workloads: Record<string, Workload> = {}
-  const counts: Figure[] = []
+/** Compares ways to skip duplicates, for batches of new events. */
+export async function consumer(run: BenchRun): Promise<readonly Figure[]> {
+  const services = await startServices({ dynamodb: forgetfulTable })
   try {
-    log('Handling batches of ten …')
-    for (const name of NAMES) {
-      const fn = await start(name)
-      workloads[name] = { fn, invocations: INVOCATIONS, events: 1 }
-      const before = services.consumption()
-      await fn.invoke(batch)
-      const calls = totalCalls(consumedBetween(before, services.consumption(), 1))
-      const { size } = await stat(await bundler.bundle(entryOf(name)))
-      counts.push(figure(`${name}: calls`, calls), figure(`${name}: bundle`, size / 1_024, 'KiB'))
-    }
-    const warm = await measureCpu(workloads, { isTiny })
-    log('Handling batches of one …')
-    const single = await withOneMessage(workloads, isTiny)
-    log('Starting the consumers …')
-    const cold = await coldStarts(start, batch, isTiny ? 1 : STARTS)
-    return [
-      ...counts,
-      ...compare('CPU', warm),
-      ...compare('CPU for one message', single),
-      ...compare('cold start', cold),
-    ]
+    const figures: Figure[] = []
+    for (const scene of SCENES) figures.push(...(await warmBatches(scene, services, run)))
+    return [...figures, ...(await coldStarts(USUAL_BATCH, services, run))]
   } finally {
-    await Promise.all(Object.values(workloads).map(({ fn }) => fn.stop()))
     await services.stop()
   }
 }
 
-/** Uses the processes that are already running, so their CPU profiles end up showing these batches. */
-async function withOneMessage(running: Readonly<Record<string, Workload>>, isTiny: boolean): Promise<Times> {
+async function warmBatches(
+  { suffix, batch, invocations, handlers, variables: own }: Scene,
+  services: BenchServices,
+  { bundler, log, isTiny }: BenchRun,
+): Promise<Figure[]> {
+  log(`Timing ${Object.keys(handlers).join(', ')}${suffix} …`)
+  const variables = { ...functionVariables(services.endpoint), ...own }
   const workloads: Record<string, Workload> = {}
-  for (const [name, { fn }] of Object.entries(running)) {
-    if (!WITH_ONE_MESSAGE.includes(name)) continue
-    await fn.load([orderBatch(1)])
-    workloads[name] = { fn, invocations: SINGLE_INVOCATIONS, events: 1 }
+  const counts: Figure[] = []
+  try {
+    for (const [name, file] of Object.entries(handlers)) {
+      const fn = await bundler.start({ entry: entryOf(file), variables })
+      workloads[name] = { fn, invocations, events: 1 }
+      const before = services.consumption()
+      await fn.invoke(batch)
+      const calls = totalCalls(consumedBetween(before, services.consumption(), 1))
+      counts.push(figure(`${name}: calls${suffix}`, calls))
+    }
+    return [...counts, ...compare(`CPU${suffix}`, await measureCpu(workloads, { isTiny }))]
+  } finally {
+    await Promise.all(Object.values(workloads).map(({ fn }) => fn.stop()))
   }
-  return measureCpu(workloads, { isTiny })
 }
 
-/** The CPU time from the start of a process to the end of its first batch. The handlers take turns. Milliseconds. */
-async function coldStarts(start: Start, batch: unknown, rounds: number): Promise<Times> {
+/** The CPU time from the start of a process to the end of its first batch. The handlers take turns. */
+async function coldStarts(
+  { handlers, batch }: Scene,
+  { endpoint }: BenchServices,
+  { bundler, log, isTiny }: BenchRun,
+): Promise<Figure[]> {
+  log('Starting the consumers …')
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'outbox-bench-'))
+  const bundles = new Map<string, string>()
+  const sizes: Figure[] = []
+  for (const [name, file] of Object.entries(handlers)) {
+    const bundle = await guideBundle(entryOf(file), folder.path)
+    bundles.set(name, bundle)
+    sizes.push(figure(`${name}: bundle`, (await stat(bundle)).size / 1_024, 'KiB'))
+  }
+  const program = await bundler.bundle('bench/shared/function-host.ts')
   const times: Record<string, number[]> = {}
-  for (let round = 0; round < rounds; round += 1)
-    for (const name of NAMES) {
-      const fn = await start(name)
+  for (let round = 0; round < (isTiny ? 1 : STARTS); round += 1)
+    for (const [name, module] of bundles) {
+      const fn = await FunctionProcess.start({ program, module, variables: functionVariables(endpoint) })
       const { totalCpuMilliseconds } = await fn.invoke(batch)
       await fn.stop()
       times[name] = [...(times[name] ?? []), totalCpuMilliseconds]
     }
-  return times
+  return [...compare('cold start', times), ...sizes]
 }
 
+/** The first handler is the one that the others are compared with. */
 function compare(what: string, times: Times): Figure[] {
+  const [baseline = ''] = Object.keys(times)
   return Object.entries(times).flatMap(([name, own]) => [
     figure(`${name}: ${what}`, median(own), 'ms'),
-    ...(name === BASELINE
+    ...(name === baseline
       ? []
-      : [figure(`${name}: ${what} / ${BASELINE}`, ratio(own, times[BASELINE] ?? []), '×')]),
+      : [figure(`${name}: ${what} / ${baseline}`, ratio(own, times[baseline] ?? []), '×')]),
   ])
 }

@@ -1,6 +1,7 @@
 import { DynamoDBClient, type TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocumentClient, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
-import type { SQSBatchResponse, SQSEvent, SQSRecord } from 'aws-lambda'
+import type { SQSRecord } from 'aws-lambda'
+import { eachMessage } from './each-message.js'
 import { orderSchema, shipmentOf } from './shipment.js'
 
 const TableName = process.env['OUTBOX_INBOX_TABLE_NAME']
@@ -29,8 +30,4 @@ async function ship({ body }: SQSRecord): Promise<void> {
 }
 
 /** The cheapest inbox that is correct: one transaction per message, without a read, metrics or a deadline. */
-export const handler = async ({ Records }: SQSEvent): Promise<SQSBatchResponse> => {
-  const results = await Promise.allSettled(Records.map(ship))
-  const failed = Records.filter((_, index) => results[index]?.status === 'rejected')
-  return { batchItemFailures: failed.map(({ messageId }) => ({ itemIdentifier: messageId })) }
-}
+export const handler: ReturnType<typeof eachMessage> = eachMessage(ship)

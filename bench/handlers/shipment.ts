@@ -17,3 +17,6 @@ export const orderSchema: z.ZodType<Order, Order> = z.object({
 export function shipmentOf(orderId: string, { customerId }: Order): Record<string, string> {
   return { pk: `SHIPMENT#${orderId}`, sk: 'SHIPMENT', customerId }
 }
+
+/** Stands for an outside effect. It does nothing, so that only the cost of running it once is measured. */
+export async function callCarrier(_orderId: string, _order: Order): Promise<void> {}
