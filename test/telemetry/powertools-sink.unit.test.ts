@@ -36,3 +36,13 @@ it.each(['WARN', 'ERROR', 'FATAL'])(
 it.each([undefined, 'DEBUG', 'INFO'])('no metric line has a level if the log level is %s', (level) => {
   expect(linesAt(level).map((line) => line['level'])).toEqual([undefined, undefined])
 })
+
+it('adds up the counts between two flushes, and writes nothing for 0', () => {
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  const sink = new PowertoolsSink({ serviceName: 'Shipping' })
+  for (const counts of [Array(150).fill(1), [0], [2, 3]]) {
+    for (const count of counts) sink.count(CONSUMER_METRIC.handled, count)
+    sink.flush()
+  }
+  expect(write.mock.calls.map(([text]) => JSON.parse(String(text)).EventsHandled)).toEqual([150, 5])
+})
