@@ -179,7 +179,7 @@ describe('a batch', () => {
     expect([reads(table), table.sent.length, setup.runs()]).toEqual([2, 12, 10])
   })
 
-  it("reads again for an aggregate's next event, so that it sees what the one before has committed", async () => {
+  it("lets an aggregate's next event see what the one before has committed", async () => {
     const setup = setUpOrderConsumer(await engine.table())
     const first = payment('o-1', 1)
     expect(await setup.handler(eventBatch(first, first, payment('o-1', 2), payment('o-2', 7)))).toEqual(
@@ -214,10 +214,10 @@ describe('a batch', () => {
     expect(reads(table)).toBe(1)
   })
 
-  it('above `concurrency` shares the read of the messages that start first', async () => {
+  it('above `concurrency` shares one read with the messages that wait', async () => {
     const table = await engine.table()
     const setup = setUpOrderConsumer(table, { concurrency: 20 })
     expect(await setup.handler(eventBatch(...payments(21)))).toEqual(nothingFailed)
-    expect(reads(table)).toBe(2)
+    expect(reads(table)).toBe(1)
   })
 })
