@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { mkdtempDisposable, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { functionVariables } from './shared/environment.js'
@@ -67,14 +68,14 @@ export async function coldStart({ bundler, log, isTiny }: BenchRun): Promise<rea
 /** The child process times itself, so that Node's own start-up is not counted. */
 const PROGRAM = `
 const begin = performance.now()
-const { handler } = require(process.argv[1])
+const { handler } = await import(process.argv[1])
 if (typeof handler !== 'function') throw new Error('The bundle has no handler')
 console.log(performance.now() - begin)
 process.exit()`
 
-/** Measures how long a new process takes to load the bundle. Milliseconds. */
+/** Measures how long a new process takes to import the bundle. Milliseconds. */
 async function importTime(bundle: string, variables: Readonly<Record<string, string>>): Promise<number> {
-  const { stdout } = await promisify(execFile)(process.execPath, ['-e', PROGRAM, bundle], {
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href], {
     env: { PATH: process.env['PATH'], ...variables },
   })
   return Number(stdout)

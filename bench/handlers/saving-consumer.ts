@@ -4,9 +4,13 @@ import { callCarrier, shipmentOf } from './shipment.js'
 
 const shipping = defineConsumer('Shipping', { events: [orderPlaced], effects: 'outside' })
 
-export const handler: ConsumerHandler = createConsumer(shipping, {
-  OrderPlaced: async ({ aggregateId, data }, save) => {
-    await callCarrier(aggregateId, data)
-    save((tx) => tx.put({ Item: shipmentOf(aggregateId, data) }))
+export const handler: ConsumerHandler = createConsumer(
+  shipping,
+  {
+    OrderPlaced: async ({ aggregateId, data }, save) => {
+      await callCarrier(aggregateId, data)
+      save((tx) => tx.put({ Item: shipmentOf(aggregateId, data) }))
+    },
   },
-}, { outbox: Outbox.fromEnvironment() })
+  { outbox: Outbox.fromEnvironment() },
+)
