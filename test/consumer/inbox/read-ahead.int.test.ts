@@ -96,8 +96,8 @@ describe('a batch', () => {
 
 describe('if another worker commits while a message waits', () => {
   /** Handles `waiting` behind another message. Meanwhile, another worker handles `elsewhere`. */
-  async function race({ waiting, elsewhere = [waiting], handle = () => {}, attempt = 1, table, ...options }) {
-    table ??= await engine.table()
+  async function race({ waiting, elsewhere = [waiting], handle = () => {}, attempt = 1, ...options }) {
+    const table = await engine.table()
     const other = setUpOrderConsumer(table, options)
     const onError = vi.fn()
     const setup = setUpOrderConsumer(table, { ...options, concurrency: 1, onError }, async (event, tx) => {
