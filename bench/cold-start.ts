@@ -75,8 +75,12 @@ process.exit()`
 
 /** Measures how long a new process takes to import the bundle. Milliseconds. */
 async function importTime(bundle: string, variables: Readonly<Record<string, string>>): Promise<number> {
-  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href], {
-    env: { PATH: process.env['PATH'], ...variables },
-  })
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href],
+    {
+      env: { PATH: process.env['PATH'], ...variables },
+    },
+  )
   return Number(stdout)
 }
