@@ -1,9 +1,12 @@
 import { execFile } from 'node:child_process'
-import { stat } from 'node:fs/promises'
+import { mkdtempDisposable, stat } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { type BenchRun, type Figure, figure, median, ratio } from './shared/benchmark.js'
 import { functionVariables } from './shared/environment.js'
+import { guideBundle } from './shared/guide-bundle.js'
 
 interface Comparison {
   readonly name: string
@@ -36,10 +39,13 @@ const STARTS = 21
 export async function coldStart({ bundler, log, isTiny }: BenchRun): Promise<readonly Figure[]> {
   const variables = functionVariables('http://127.0.0.1:1')
   const figures: Figure[] = []
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'outbox-bench-'))
   for (const { name, entry, baseline } of COMPARISONS) {
     log(`Starting the ${name} …`)
-    const bundle = await bundler.bundle(entry)
-    const baselineBundle = await bundler.bundle(baseline.entry)
+    const bundleOf = (file: string): Promise<string> =>
+      entry.startsWith('lambdas/') ? bundler.bundle(file) : guideBundle(file, folder.path)
+    const bundle = await bundleOf(entry)
+    const baselineBundle = await bundleOf(baseline.entry)
     const times: number[] = []
     const baselineTimes: number[] = []
     for (let start = 0; start < (isTiny ? 1 : STARTS); start += 1) {
@@ -72,7 +78,9 @@ async function importTime(bundle: string, variables: Readonly<Record<string, str
   const { stdout } = await promisify(execFile)(
     process.execPath,
     ['--input-type=module', '-e', PROGRAM, pathToFileURL(bundle).href],
-    { env: { PATH: process.env['PATH'], ...variables } },
+    {
+      env: { PATH: process.env['PATH'], ...variables },
+    },
   )
   return Number(stdout)
 }
