@@ -44,6 +44,11 @@ it('`show` says when the row expires', async () => {
   expect(out).not.toMatch(/archiv/)
 })
 
+it('`list` shows the row as not due', async () => {
+  const { out } = await run('list', '--status', 'published', '--aggregate', 'Thing/fresh', '--json')
+  expect(JSON.parse(out).events).toMatchObject([{ dueAt: null }])
+})
+
 it('`doctor` finds nothing waiting for an archive, and no row of another Region', async () => {
   const { code, out } = await run('doctor', '--json')
   expect(JSON.parse(out).findings).toContainEqual({

@@ -1,7 +1,13 @@
 import { eventTime } from '../../../../lib/event/event-time.js'
 import { ATTRIBUTE } from '../../../../lib/store/layout.js'
 import type { StoredRow } from '../../../../lib/store/outbox-store.js'
-import { fenceTime, type RowIdentity, type RowKey, rowIdentity } from '../../../../lib/store/row.js'
+import {
+  fenceTime,
+  isExpiring,
+  type RowIdentity,
+  type RowKey,
+  rowIdentity,
+} from '../../../../lib/store/row.js'
 import { ageText, isoTime, textTable } from '../../text.js'
 
 /** A row as lists show it, without its detail. Rows can be edited, so a value of the wrong type is left out. */
@@ -81,7 +87,10 @@ export function shownRow(row: SelectedRow): ShownRow {
     aggregateId,
     status: row.status,
     writtenAt: row.writtenAt === undefined ? null : isoTime(row.writtenAt),
-    dueAt: row.shard === undefined || row.due === undefined ? null : isoTime(fenceTime(row.due)),
+    dueAt:
+      row.shard === undefined || row.due === undefined || isExpiring(row.due)
+        ? null
+        : isoTime(fenceTime(row.due)),
     diedAt: row.diedAt === undefined ? null : isoTime(fenceTime(row.diedAt)),
     publishedAt: row.publishedAt ?? null,
     attempts: row.attempts,
