@@ -141,7 +141,8 @@ export function shownEvent(
     source: text(item[ATTRIBUTE.source]),
     sequence: text(item[ATTRIBUTE.sequence]),
     row: { table: outbox.tableName, partitionKey: key.partition, sortKey: key.sort },
-    shard: row.shard ?? null,
+    // Its shard has the archive's letter, although nothing will archive it.
+    shard: isExpiring(row.due ?? '') ? null : (row.shard ?? null),
     error: text(item[ATTRIBUTE.error]),
     firstFailedAt: text(item[ATTRIBUTE.failedAt]),
     claims,
