@@ -1,5 +1,5 @@
-// Keeps a search's history up to date with what the console sees. The page does not search again by itself, because a
-// search receives the dead letters, which would hide them from a running `outbox redrive`.
+// Keeps a search's history up to date with what the console sees. The page searches again by itself only once, after a search
+// during an outage. A search receives the dead letters, which would hide them from a running `outbox redrive`.
 //
 // The page imports this file, so it imports only types.
 

@@ -33,10 +33,15 @@ export function nameFormats(string: ZodString, jsonSchema: Record<string, unknow
   }
 }
 
+/** zod builds these formats like a team's own, from a name and a pattern. */
+const NAMED_PATTERN = /^(?:hostname|hex|(?:md5|sha\d+)_(?:hex|base64|base64url))$/
+
 /** Whether zod would choose the same pattern by itself. It does not for `z.email({ pattern })` or `regex`. */
 function isBuiltIn({ _zod: { def, constr } }: ZodString): boolean {
   const { pattern, ...options } = def
-  return new constr(options)._zod.def.pattern?.source === pattern?.source
+  return (
+    NAMED_PATTERN.test(def.format ?? '') || new constr(options)._zod.def.pattern?.source === pattern?.source
+  )
 }
 
 const NOT_OPTIONS: readonly string[] = ['type', 'check', 'format', 'abort']

@@ -104,12 +104,18 @@ async function load(path: string, module: string): Promise<unknown> {
  * consumer's events are left out, because they can be another service's.
  */
 function definitionsIn(value: unknown, seen: Set<unknown>): EventDefinition[] {
-  if (!isObject(value) || seen.has(value)) return []
+  if (!(isObject(value) || typeof value === 'function') || seen.has(value)) return []
   seen.add(value)
   if (isEventDefinition(value)) return [value]
+  if (Object.getOwnPropertyDescriptor(value, 'kind')?.value === 'consumer') return []
   const isGroup = Array.isArray(value) || [null, Object.prototype].includes(Object.getPrototypeOf(value))
-  if (!isGroup || Reflect.get(value, 'kind') === 'consumer') return []
-  return Object.values(value).flatMap((member) => definitionsIn(member, seen))
+  // A class or an instance can be anything, such as a client. So only its own fields count, and no getter runs.
+  const members: unknown[] = isGroup
+    ? Object.values(value)
+    : Object.values(Object.getOwnPropertyDescriptors(value))
+        .map((field) => field.value)
+        .filter(isEventDefinition)
+  return members.flatMap((member) => definitionsIn(member, seen))
 }
 
 /** Checks the shape, because the module that exports the value may use another copy of this package. */

@@ -42,6 +42,7 @@ export function Search({ lines, isCut, openedId, open, close }: SearchProps): JS
     if (!found.histories.some(({ events }) => events.some(({ eventId }) => eventId === openedId))) close()
   }
   const clear = (): void => {
+    searches.current += 1
     searchedDuringCut.current = undefined
     setAnswer('')
   }

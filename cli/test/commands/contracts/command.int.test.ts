@@ -84,6 +84,7 @@ describe('outbox contracts', () => {
     for (const text of [
       `export * as billing from ${broken}`,
       `import * as all from ${broken}; export const a = [{ all }]`,
+      `import * as all from ${broken}; export class Events { static paid = Object.values(all)[0] }`,
     ])
       expect(await contracts(await barrel(text), '--check')).toMatchObject({
         code: 1,
@@ -104,6 +105,16 @@ describe('outbox contracts', () => {
     expect(await contracts(renamed, '--check')).toMatchObject({ code: 0 })
   })
 
+  it('fails if the module has gone back to an earlier version', async () => {
+    const { event, contracts } = await setUp()
+    await contracts(await event('OrderPaid', 1, PAID))
+    await contracts(await event('OrderPaid', 2, 'z.object({})'))
+    expect(await contracts(await event('OrderPaid', 1, PAID), '--check')).toMatchObject({
+      code: 1,
+      error: expect.stringMatching(/exports no event for \S*OrderPaid\.v2\.schema\.json/),
+    })
+  })
+
   it('passes a fresh contract with a computed default, and keeps a field that is called `default`', async () => {
     const { event, contracts, files } = await setUp()
     const schema = 'z.object({ default: z.string().default(() => crypto.randomUUID()) })'
@@ -117,6 +128,8 @@ describe('outbox contracts', () => {
     ['z.email()', 'z.email()', 0],
     ['z.string().email().max(80).optional()', 'z.string().email().max(80).optional()', 0],
     ['z.base64()', 'z.base64()', 0],
+    ['z.hostname()', 'z.hostname()', 0],
+    ["z.hash('sha256')", "z.hash('sha256')", 0],
     ["z.uuid().startsWith('0')", "z.uuid().startsWith('0')", 0],
     ['z.iso.datetime()', 'z.iso.datetime()', 0],
     ['z.iso.datetime()', 'z.iso.datetime({ offset: true })', 1],

@@ -6,6 +6,7 @@ const FEATURES = ['experimental-require-module', 'experimental-detect-module'] a
 
 /** The flags that Lambda starts Node with. */
 export function nodeFlags(nodeOptions = ''): string[] {
-  const given = nodeOptions.split(/\s+/)
+  // Node 26 has two names for that feature.
+  const given = nodeOptions.replace('--require-module', '--experimental-require-module').split(/\s+/)
   return FEATURES.map((feature) => (given.includes(`--${feature}`) ? `--${feature}` : `--no-${feature}`))
 }

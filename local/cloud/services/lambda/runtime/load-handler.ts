@@ -59,8 +59,8 @@ function requireOrDetect(taskRoot: string, file: string): unknown {
   try {
     return requireCommonJs(taskRoot, file)
   } catch (error) {
-    if (!(error instanceof SyntaxError && process.execArgv.includes('--experimental-detect-module')))
-      throw error
+    const isEsm = error instanceof SyntaxError || member(error, 'code') === 'ERR_REQUIRE_ASYNC_MODULE'
+    if (!(isEsm && process.execArgv.includes('--experimental-detect-module'))) throw error
     return import(pathToFileURL(file).href)
   }
 }
