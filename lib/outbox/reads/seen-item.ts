@@ -33,8 +33,10 @@ export function seenValue(stored: AttributeValue, options: unmarshallOptions): u
   const { S, L, M, B, BS } = stored
   if (S !== undefined) return S
   if (L !== undefined) return L.map((element) => seenValue(element, options))
-  // Without the clone, all copies would share their binary values.
-  if (M === undefined) return convertToNative((B ?? BS) ? structuredClone(stored) : stored, options)
+  // The copies must not share their bytes. `structuredClone` would copy the whole buffer behind each view.
+  if (B !== undefined) return new Uint8Array(B)
+  if (BS !== undefined) return new Set(BS.map((bytes) => new Uint8Array(bytes)))
+  if (M === undefined) return convertToNative(stored, options)
   // The spread makes `__proto__` an own property, so the assignment cannot change the prototype.
   const members: Record<string, unknown> = { ...M }
   for (const name of Object.keys(M)) members[name] = seenValue(M[name] as AttributeValue, options)

@@ -70,3 +70,9 @@ it('a change to the bytes of a copy does not reach the stored value', () => {
   for (const bytes of [one, ...set]) bytes.fill(2)
   expect(value).toEqual(create())
 })
+
+it('a binary value holds only its own bytes, and not the buffer that the SDK has decoded it into', () => {
+  const view = new Uint8Array(new ArrayBuffer(65_536), 100, 16)
+  const [one, set] = seenValue({ L: [{ B: view }, { BS: [view] }] }, {})
+  expect([one, ...set].map(({ buffer }) => buffer.byteLength)).toEqual([16, 16])
+})
