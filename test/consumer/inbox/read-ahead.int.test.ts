@@ -1,6 +1,6 @@
 import { SQSClient } from '@aws-sdk/client-sqs'
 import { describe, expect, it, vi } from 'vitest'
-import { createConsumer, PermanentError } from '../../../lib/index.js'
+import { createConsumer, PermanentError, RetryLaterError } from '../../../lib/index.js'
 import { eventBridgeEvent, sqsEvent } from '../../../lib/testing/index.js'
 import { type EngineTable, useDynamoDbEngine } from '../../support/dynamodb-engine.js'
 import { payment } from '../../support/events.js'
@@ -172,15 +172,18 @@ describe('if another worker commits while a message waits', () => {
     expect([response, seenOrder]).toEqual([failures(), ['1 first', '2 next']])
   })
 
-  it("a failed read after the handler's error makes no permanent failure", async () => {
+  it.each([
+    [new PermanentError('AlreadyPaid'), 'ThrottlingException'],
+    [new RetryLaterError('Busy', { seconds: 600 }), 'RetryLaterError'],
+  ])("a failed read after the handler's %s makes no permanent failure, but a %s", async (error, name) => {
     const { errors } = await race({
       waiting: payment('o-1'),
       handle: (_event, _tx, table) => {
         changeReads(table, () => Promise.reject(Object.assign(new Error(), { name: 'ThrottlingException' })))
-        throwAlreadyPaid()
+        throw error
       },
     })
-    expect(errors).toEqual(['ThrottlingException'])
+    expect(errors).toEqual([name])
   })
 })
 
