@@ -46,3 +46,11 @@ it('adds up the counts between two flushes, and writes nothing for 0', () => {
   }
   expect(write.mock.calls.map(([text]) => JSON.parse(String(text)).EventsHandled)).toEqual([150, 5])
 })
+
+it('a line that is written before the flush has the counts so far', () => {
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)
+  const sink = new PowertoolsSink({ serviceName: 'Shipping' })
+  sink.count(CONSUMER_METRIC.handled, 7)
+  for (let count = 0; count < 101; count += 1) sink.milliseconds('PublishLatency', 1)
+  expect(write.mock.calls.map(([text]) => JSON.parse(String(text)).EventsHandled)).toEqual([7])
+})
