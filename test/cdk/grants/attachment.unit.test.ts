@@ -186,3 +186,14 @@ describe.each<[string, StackProps, StackProps]>([
     expect([a, b].map(dependenciesOf)).toEqual([['B'], []])
   })
 })
+
+it.each([
+  [{ env }, {}],
+  [{}, { env }],
+])("the outbox's stack can be declared as the later one, with the props %j and %j", (propsOfA, propsOfB) => {
+  const [a, b] = stacks(propsOfA, propsOfB)
+  publish(a)
+  consume(b, a)
+  a.addStackDependency(b)
+  expect([attachedBy(a, b), dependenciesOf(b)]).toEqual([['A'], []])
+})
