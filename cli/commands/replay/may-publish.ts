@@ -39,16 +39,16 @@ export async function describeRepublishing(
   now: number,
 ): Promise<string | undefined> {
   if (replay.before?.isStarted) return undefined
-  const unmapped: string[] = []
+  const broken: string[] = []
   const { receivers, denials } = await trackDenials(async () => ({
-    receivers: await findReceivers(deployment, to, ({ name }) => unmapped.push(name)),
+    receivers: await findReceivers(deployment, to, ({ name }) => broken.push(name)),
     denials: await describeDenials((part) => isInApp(deployment, part)),
   }))
   // An exit code would come too late, after the events were sent.
   if (denials !== undefined)
     return `cannot tell whether a receiver can publish events. ${denials.what}: ${denials.fix}. Until then, a real run needs --may-publish`
-  if (unmapped.length > 0)
-    return `cannot tell whether ${unmapped.join(', ')} can publish events, because its queue has no mapping. Until it has one, a real run needs --may-publish`
+  if (broken.length > 0)
+    return `cannot tell whether ${broken.join(', ')} can publish events, because a part of it is gone: run \`outbox doctor\`. Until it is repaired, a real run needs --may-publish`
   const names: string[] = []
   for (const consumer of receivers) {
     if (!consumer.canPublish) continue

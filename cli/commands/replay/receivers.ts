@@ -1,7 +1,7 @@
 import { isNotFound } from '../../../lib/errors.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
 import { CliError, isDenied } from '../errors.js'
-import { type Consumer, type ConsumerAddress, NoMapping } from '../shared/deployment/consumer.js'
+import { type Consumer, type ConsumerAddress, MissingPart, NoMapping } from '../shared/deployment/consumer.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import { CONCURRENT_CONSUMERS, findSubscribedRoutes } from '../shared/deployment/routes.js'
 import { getsReplay } from './forgotten-events.js'
@@ -11,13 +11,13 @@ import { getsReplay } from './forgotten-events.js'
  * the replay's checks then miss a consumer.
  *
  * @param to the consumer, unless the replay goes to the bus
- * @param onNoMapping gets each consumer whose queue keeps the events, although no function reads it now
+ * @param onBroken gets each consumer whose queue keeps the events, although its mapping or its function is gone
  * @throws the SDK's error
  */
 export async function findReceivers(
   deployment: Deployment,
   to: ConsumerAddress | undefined,
-  onNoMapping?: (address: ConsumerAddress) => void,
+  onBroken?: (address: ConsumerAddress) => void,
 ): Promise<Consumer[]> {
   const onBus = to === undefined ? await findSubscribedRoutes(deployment).catch(skipIfLasting) : undefined
   for (const { error } of onBus?.unread ?? []) skipIfLasting(error)
@@ -25,7 +25,7 @@ export async function findReceivers(
     to === undefined ? (onBus?.routes ?? []).filter((one) => getsReplay(one)) : [to],
     (address: ConsumerAddress) =>
       deployment.consumer(address).catch((error: unknown) => {
-        if (error instanceof NoMapping) onNoMapping?.(address)
+        if (error instanceof NoMapping || error instanceof MissingPart) onBroken?.(address)
         return skipIfLasting(error)
       }),
     { concurrency: CONCURRENT_CONSUMERS },
