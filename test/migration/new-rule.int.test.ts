@@ -11,7 +11,7 @@ it.each([
   { keeper: 'its own', name: 'Mail', type: 'Sent', compact: false },
   { keeper: 'a shared', name: 'Bill', type: 'Billed', compact: true },
 ])(
-  'with $keeper keeper, a new rule drops an event before its queues have policies, and only a replay sends it',
+  'with $keeper keeper, a new rule drops an event of a new type before its queues have policies, and a resend sends it once',
   async ({ name, type, compact }) => {
     const since = new Date(cloud.clock.now()).toISOString()
     const parts = ['Rule', 'UndeliveredQueuePolicy', 'QueuePolicy']
@@ -37,10 +37,10 @@ it.each([
 
     expect(await effectsAfter('recover', name)).toEqual([0, 1, 1])
     expect(await verify(['--consumer', name])).toMatchObject({
-      code: 0,
-      consumers: [{ counts: { earlier: 1, missing: 0 } }],
+      code: 1,
+      consumers: [{ counts: { earlier: 0, missing: 1 } }],
     })
-    expect(await effectsAfter('verify', '--resend')).toEqual([0, 1, 1])
+    expect(await effectsAfter('verify', '--resend')).toEqual([1, 1, 1])
     expect(await effectsAfter('replay', '--to', name, '--subscribed', '--since', since)).toEqual([1, 1, 1])
   },
 )
