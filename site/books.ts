@@ -4,7 +4,7 @@ import { posix } from 'node:path'
 import type { NavItem, Sidebar, SidebarGroup, SidebarItem } from '@rspress/core'
 import { listedPages, read, routeOf, titleOf } from './pages.ts'
 
-const BOOK_INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes-index.md'] as const
+const BOOK_INDEXES = ['docs/README.md', 'docs/operations-index.md', 'examples/README.md'] as const
 const REFERENCE_INDEX = 'docs/reference/README.md'
 const LONGEST_OPEN_GROUP = 20
 

@@ -5,7 +5,7 @@ import { build } from 'esbuild'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 /**
- * Bundles an app's function as `NodejsFunction` does with the settings of docs/guide/08-deploy.md, which make CommonJS.
+ * Bundles an app's function as `NodejsFunction` does with the settings of docs/guide/07-deploy.md, which make CommonJS.
  * Returns the bundle's path.
  */
 export async function guideBundle(entry: string, folder: string): Promise<string> {

@@ -1,4 +1,4 @@
-// A consumer's dead letter as an object in S3. docs/data-model.md describes the format.
+// A consumer's dead letter as an object in S3. docs/reference/data-model.md describes the format.
 import { createHash } from 'node:crypto'
 import type { Message } from '@aws-sdk/client-sqs'
 import { KEPT_PREFIX } from '../store/layout.js'

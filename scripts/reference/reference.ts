@@ -6,6 +6,7 @@ import { commandsPage } from './commands.js'
 import { jsonOutputPage, unknownEventsPage, warningsPage } from './lists.js'
 import { Page } from './page.js'
 import { PublicApi } from './public-api.js'
+import { WRITTEN_REFERENCE } from './written-pages.js'
 
 export interface Reference {
   /** Markdown, by path. */
@@ -57,7 +58,9 @@ export function reference(folder: string, lists: readonly ListPage[] = []): Refe
   const api = new PublicApi(entryFiles(folder))
   const pages = api.entryPoints.map((entryPoint) => ({ ...entryPoint, content: new Page(entryPoint, api) }))
   const all = [...pages.map((one) => ({ ...one, markdown: one.content.markdown })), ...lists]
-  const contents = all.map(({ name, page, about }) => `- [${name}](${page}): ${about}`)
+  const contents = [...all, ...WRITTEN_REFERENCE].map(
+    ({ name, page, about }) => `- [${name}](${page}): ${about}`,
+  )
   const files = ['README.md', ...all.map(({ page }) => page)]
   const texts = formatted([
     `# API reference\n\n${contents.join('\n')}`,

@@ -9,7 +9,7 @@ import { runCommand, type Trial } from './trial.js'
 
 const CONTAINER = 'Shop/Api/TaskDef/web'
 
-/** The arguments of `outbox` in docs/recipes/nestjs.md. */
+/** The arguments of `outbox` in examples/nestjs/README.md. */
 export const NEST_COMMAND: string = `local --watch --iam --as ${CONTAINER} --check-calls -- npm start`
 
 /** What a developer's own run leaves in the example's folder. */

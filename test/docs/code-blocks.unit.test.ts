@@ -56,12 +56,12 @@ it('docs/consumers.md shows the same fields as a real event on the bus', () => {
   expect(fieldPaths(firstJsonBlock('docs/consumers.md'))).toEqual(fieldPaths(eventBridgeEvent(event)))
 })
 
-it('docs/data-model.md shows the row that the outbox writes for the event in docs/consumers.md', async () => {
+it('docs/reference/data-model.md shows the row that the outbox writes for the event in docs/consumers.md', async () => {
   const credentials = { accessKeyId: 'any', secretAccessKey: 'any' }
   const client = new DynamoDBClient({ region: 'eu-west-1', credentials })
   const outbox = new Outbox({ tableName: 'shop', source: 'shop.orders', client })
   const [entry] = await outbox.batch().add(event).items()
-  const { obDetail, ...row } = firstJsonBlock('docs/data-model.md')
+  const { obDetail, ...row } = firstJsonBlock('docs/reference/data-model.md')
   expect(Object.keys({ obDetail, ...row }).sort()).toEqual(Object.keys(entry?.Put?.Item ?? {}).sort())
   const { pk, obShard, obSeq, obStatus } = entry?.Put?.Item ?? {}
   expect(row).toMatchObject({ pk, obShard, obSeq, obStatus })

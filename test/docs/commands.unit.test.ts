@@ -69,7 +69,7 @@ describe('the commands in the docs', () => {
         .filter((line) => /^npx outbox [a-z]/.test(line))
         .map((line) => ({ page, line })),
     )
-    expect(commands.map(({ page }) => page)).toContain('docs/guide/10-operate.md')
+    expect(commands.map(({ page }) => page)).toContain('docs/guide/08-operate.md')
     for (const { page, line } of commands)
       expect.soft(await usageErrors(line), `${page}: ${line}`).toEqual([])
   })

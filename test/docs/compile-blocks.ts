@@ -5,7 +5,7 @@ import { dirname, join, relative } from 'node:path'
 import { type ESTree, parseSync } from 'vite'
 import { codeBlocks } from '../support/docs/pages.js'
 
-const FOLDER = 'build/code-blocks'
+const FOLDER = `build/code-blocks-${process.pid}`
 const CONTEXTS = 'test/docs/contexts'
 /** The pages about testing import the files of the tutorial. */
 const NOTES_APP = ['docs/guide/01-start.md', 'docs/guide/06-test.md', 'docs/testing.md']

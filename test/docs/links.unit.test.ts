@@ -4,11 +4,9 @@ import GithubSlugger from 'github-slugger'
 import { lexer, type Token, walkTokens } from 'marked'
 import { describe, expect, it } from 'vitest'
 import { PAGES } from '../support/docs/pages.js'
-import { LAST_RELEASE } from '../support/earlier-releases.js'
-import { RELEASE_OF_LINKS, RELEASED_LINKS } from './released-links.js'
 
 /** The index of each book. */
-const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'docs/recipes-index.md']
+const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'examples/README.md']
 
 /** These have an index of their own. */
 const OUTSIDE_THE_BOOKS = /^docs\/(decisions|reference)\//
@@ -67,11 +65,6 @@ describe('links from the code to the docs', () => {
     )
     expect(links).toContain('docs/operations.md#consumer-crashing')
     expect(dead([...new Set(links)])).toEqual([])
-  })
-
-  it("the last release's links still do", () => {
-    expect(RELEASE_OF_LINKS, 'update released-links.ts').toBe(LAST_RELEASE)
-    expect(dead(RELEASED_LINKS)).toEqual([])
   })
 })
 

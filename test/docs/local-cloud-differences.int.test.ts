@@ -42,7 +42,7 @@ const REQUIRED_PROPERTIES: Readonly<Record<string, object>> = {
   },
 }
 
-it('the local cloud warns about each property that docs/local-cloud/differences.md lists as ignored', async () => {
+it('the local cloud warns about each property that docs/reference/local-cloud-differences.md lists as ignored', async () => {
   const rows = [...documentedIgnoredProperties()]
   expect(rows.map(([type]) => type)).toEqual(Object.keys(REQUIRED_PROPERTIES))
   const resources = rows.map(([type, properties], index) => {

@@ -1,8 +1,10 @@
 import { readFileSync } from 'node:fs'
 
-/** The lines under a heading of docs/local-cloud/differences.md, without backticks. */
+/** The lines under a heading of docs/reference/local-cloud-differences.md, without backticks. */
 function section(heading: string): readonly string[] {
-  const [, rest = ''] = readFileSync('docs/local-cloud/differences.md', 'utf8').split(`\n## ${heading}\n`)
+  const [, rest = ''] = readFileSync('docs/reference/local-cloud-differences.md', 'utf8').split(
+    `\n## ${heading}\n`,
+  )
   const [text = ''] = rest.split(/^## /m)
   return text.replaceAll('`', '').split('\n')
 }

@@ -35,7 +35,7 @@ const PAGES_WITH_OTHER_TESTS = [
   'docs/guide/01-start.md',
   'docs/operations.md',
   'docs/personal-data.md',
-  'docs/recipes/rebuild-a-view.md',
+  'examples/recipes/rebuild-a-view/README.md',
 ]
 
 /** Their commands run in test/docs/procedures. */

@@ -5,7 +5,7 @@ import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { shipping } from './guide-shop-events.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
-export const DEPLOY = 'docs/guide/08-deploy.md'
+export const DEPLOY = 'docs/guide/07-deploy.md'
 const SIZE = { memorySize: 256, timeout: Duration.seconds(30) }
 
 /** Adds the guide's set-up for production to the stack. */

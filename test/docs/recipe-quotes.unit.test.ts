@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { expect, it } from 'vitest'
-import { codeBlocks, PAGES } from '../support/docs/pages.js'
+import { codeBlocks, isRecipe, PAGES } from '../support/docs/pages.js'
 
 const SOURCE_LINK = /\]\(([^)]+\.(?:ts|yml))\)/g
 const TERMINAL = ['sh', 'console']
 const INDENTS = ['', '  ', '    ']
 
-it.each(PAGES.filter((page) => page.startsWith('docs/recipes/')))(
+it.each(PAGES.filter(isRecipe))(
   '%s: each block of code is an exact quote from the file that is linked above it',
   (page) => {
     const blocks = codeBlocks(page).filter(({ language }) => !TERMINAL.includes(language))

@@ -12,8 +12,8 @@ it('each table that a page creates has point-in-time recovery, so that the runbo
 })
 
 it("the guide's production tables have deletion protection, and a change of `tableProps` keeps it", () => {
-  const samples = ['03-consume', '08-deploy', '09-change']
-    .flatMap((name) => codeBlocks(`docs/guide/${name}.md`))
+  const samples = ['guide/03-consume', 'guide/07-deploy', 'changing']
+    .flatMap((name) => codeBlocks(`docs/${name}.md`))
     .filter(({ code }) => /new TableV2\(|tableProps:/.test(code))
   expect(samples.map(({ code }) => code.includes('deletionProtection: true'))).toEqual([true, true, true])
 })

@@ -9,5 +9,5 @@ it("the NestJS server keeps an idle connection open for longer than the load bal
 })
 
 it('the NestJS recipe says how to let the task pull an image from ECR', () => {
-  expect(readFileSync('docs/recipes/nestjs.md', 'utf8')).toContain('`ContainerImage.fromEcrRepository`')
+  expect(readFileSync('examples/nestjs/README.md', 'utf8')).toContain('`ContainerImage.fromEcrRepository`')
 })

@@ -1,4 +1,4 @@
-// The shop of examples/existing-service after each step of docs/guide/07-move.md. Step 0 is the dual write.
+// The shop of examples/existing-service after each step of docs/moving.md. Step 0 is the dual write.
 // It has the guide's consumer, which a rule invokes directly, and one with its own queue, as in docs/from-a-dual-write.md.
 
 import { mkdtemp, rm } from 'node:fs/promises'

@@ -1,4 +1,4 @@
-// Follows docs/from-an-older-backup.md for a consumer's table, the outbox's and an inbox's own, in an app of three stacks.
+// Follows docs/restore.md for a consumer's table, the outbox's and an inbox's own, in an app of three stacks.
 // procedures.int.test.ts runs the `aws` commands.
 
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
@@ -60,8 +60,7 @@ async function readEffects(consumer: string): Promise<number[]> {
 it('after a switch to an earlier copy, the old inbox keeps an outside effect from repeating', async () => {
   const oldTable = cloud.physicalId('Shop/Shipments')
   const [command = ''] =
-    readSections('from-an-older-backup.md').find(({ heading }) => heading.includes('already switched'))
-      ?.commands ?? []
+    readSections('restore.md').find(({ heading }) => heading.includes('already switched'))?.commands ?? []
   const recover = command.replace(/^outbox | --stack <stack>/g, '').replace('<old table>', oldTable)
   const verify = 'verify --since 1d'
   await place(1, 2)
@@ -127,7 +126,7 @@ it("a consumer's own inbox is restored with the page's sample, and `recover` nam
   await place(8)
   await run('pause --consumer Notify')
   await place(9)
-  const code = sampleWith('docs/from-an-older-backup.md', "keys: { partitionKey: 'pk' }")
+  const code = sampleWith('docs/restore.md', "keys: { partitionKey: 'pk' }")
   const recover = `recover Notify --from inbox:${oldTable}/Notify`
 
   await cloud.deploy(

@@ -25,7 +25,7 @@ type FollowDoctor = (finding?: string) => Promise<string>
 type Scenario = (step: Step, followDoctor: FollowDoctor) => Promise<void>
 
 /** These pages have the procedures that few teams need. */
-const APPENDIX_PAGES = ['from-an-older-backup.md', 'multi-region.md', 'rare-repairs.md']
+const APPENDIX_PAGES = ['restore.md', 'multi-region.md', 'rare-repairs.md']
 
 const DOCTOR = 'outbox doctor --stack <stack>'
 

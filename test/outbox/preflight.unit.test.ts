@@ -199,7 +199,7 @@ describe('the size of a transaction', () => {
     await expect(write(101)).rejects.toMatchObject({
       code: 'TOO_MANY_ITEMS',
       message:
-        'The transaction has 101 actions, including its events; at most 100 are allowed. Split the change, or publish fewer events. To change many items, see docs/recipes/fan-out.md',
+        'The transaction has 101 actions, including its events; at most 100 are allowed. Split the change, or publish fewer events. To change many items, see examples/recipes/fan-out/README.md',
       details: { actual: 101, maximum: 100 },
     })
     expect(requests()).toHaveLength(1)

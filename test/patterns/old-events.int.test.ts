@@ -69,12 +69,17 @@ it("the guide's list with `fromHere` has an order whose second event overtakes `
 
 it('a rebuilt view counts no points twice if its replay is repeated', async () => {
   const history = () => [1, 2].map((version) => pointsEarned.create({ ...at(version), data: { points: 10 } }))
-  const view = await viewAfter('docs/recipes/rebuild-a-view.md', { balances }, history(), history())
+  const view = await viewAfter(
+    'examples/recipes/rebuild-a-view/README.md',
+    { balances },
+    history(),
+    history(),
+  )
   expect(view).toMatchObject([{ points: 20 }])
 })
 
 it('a backfilled view keeps a payment if an event without a handler overtakes it and the backfill', async () => {
-  const view = await viewAfter('docs/recipes/backfill.md', { orderList }, [
+  const view = await viewAfter('examples/recipes/backfill/README.md', { orderList }, [
     orderCancelled.create({ ...at(6), data: {} }),
     orderBackfilled.create({ ...at(4), data: { total: 20, paid: false } }),
     orderPaid.create({ ...at(5), data: {} }),

@@ -49,7 +49,11 @@ export function addRecipes(app: App, providerUrl: string): void {
     addFunction('Cleaner', 'large-payloads/cleaner.ts'),
   )
   const mailer = addSender('Mailer', 'email/mailer.ts', 'receipts')
-  runSample(stack, sampleWith('docs/recipes/email.md', 'addConsumer'), { outbox, receipts, mailer })
+  runSample(stack, sampleWith('examples/recipes/email/README.md', 'addConsumer'), {
+    outbox,
+    receipts,
+    mailer,
+  })
   addCredits(guide)
 }
 

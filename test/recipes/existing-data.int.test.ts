@@ -194,7 +194,7 @@ function runCommandOf(page: string, name: string, ...flags: string[]): ReturnTyp
   vi.stubEnv('AWS_ACCESS_KEY_ID', cloud.clientConfig.credentials.accessKeyId)
   vi.stubEnv('AWS_SECRET_ACCESS_KEY', cloud.clientConfig.credentials.secretAccessKey)
   skipWaits(() => cloud.clock.now())
-  const text = readFileSync(checkoutPath(`docs/recipes/${page}.md`), 'utf8')
+  const text = readFileSync(checkoutPath(`examples/recipes/${page}/README.md`), 'utf8')
   const [, command = ''] = new RegExp(`npx outbox (${name} [^\`\n]+)`).exec(text) ?? []
   const words = command.split(' ').filter((word) => word !== '<eventId>')
   return runCli([...words, ...flags, '--endpoint-url', cloud.endpoint, '--region', cloud.region])

@@ -38,5 +38,7 @@ it('a transaction around `next` does not commit if the middleware rethrows the e
 it('the service takes its Lambda adapter from the package that the page installs, because Hono 5 has none', () => {
   const service = readFileSync('examples/recipes/http/service.ts', 'utf8')
   expect(service).toContain("import { handle } from '@hono/aws-lambda'")
-  expect(readFileSync('docs/recipes/http-service.md', 'utf8')).toContain('`npm install hono @hono/aws-lambda')
+  expect(readFileSync('examples/recipes/http/README.md', 'utf8')).toContain(
+    '`npm install hono @hono/aws-lambda',
+  )
 })

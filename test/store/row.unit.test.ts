@@ -271,7 +271,7 @@ describe('a row with 200 bytes of data, a correlation ID and a traceparent', () 
   it('fits one write unit, both new and published', () => {
     const fresh = newOrderRow()
     const marked = published(fresh)
-    // docs/data-model.md quotes these sizes.
+    // docs/reference/data-model.md quotes these sizes.
     expect([rowBytes(fresh), rowBytes(marked)]).toEqual([884, 914])
     expect(rowBytes(fresh)).toBeLessThanOrEqual(WRITE_UNIT)
     expect(rowBytes(marked)).toBeLessThanOrEqual(WRITE_UNIT)

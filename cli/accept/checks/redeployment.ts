@@ -91,7 +91,7 @@ export const REDEPLOYMENT_CHECKS: readonly Check[] = [
     id: 'mapping-pause-tagged',
     kind: 'observation',
     assumption: "Does a deployment that changes only a mapping's tag end its pause?",
-    dependents: ['cli/commands/pause/switches.ts', 'docs/guide/09-change.md'],
+    dependents: ['cli/commands/pause/switches.ts', 'docs/changing.md'],
     expected: 'Enabled',
     run: async (context) => {
       const { before, after } = await redeployment(context)

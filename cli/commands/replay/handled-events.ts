@@ -13,7 +13,7 @@ import { findReceivers } from './receivers.js'
 import type { PlannedReplay } from './results.js'
 
 const REPAIR =
-  'No flag makes its handler run again. To make up for a faulty run, replay to a temporary consumer: see docs/recipes/repair.md'
+  'No flag makes its handler run again. To make up for a faulty run, replay to a temporary consumer: see examples/recipes/repair/README.md'
 
 /** Undefined unless the replay goes to one consumer, without `--subscribed`. @throws what the source throws, the SDK's error */
 export async function countHandledEvents(

@@ -107,7 +107,7 @@ export const OTHER_TYPES = '*'
  * consumer then retries a failing event for a day, keeps its dead letters, and skips duplicates as `effects` says.
  *
  * @param name the consumer's permanent ID: 1 to 64 characters of `A-Z a-z 0-9 _ . -`. Its queues and its inbox belong to
- * it, so under a new name, events can take effect twice. See docs/guide/09-change.md#rename-a-consumer.
+ * it, so under a new name, events can take effect twice. See docs/changing.md#rename-a-consumer.
  * @throws OutboxError INVALID_CONFIGURATION naming the option
  * @example
  * ```ts

@@ -26,7 +26,7 @@ export interface StoredResult {
   readonly validUntil: string
 }
 
-/** docs/data-model.md describes it. */
+/** docs/reference/data-model.md describes it. */
 interface RecordItem {
   readonly obValidUntil?: string
   readonly obTenantHash?: string

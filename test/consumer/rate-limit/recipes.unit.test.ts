@@ -13,8 +13,8 @@ import { codeBlocks } from '../../support/docs/pages.js'
 import { refused, shareOfRate } from './measures.js'
 import { type Scenario, simulate } from './simulate.js'
 
-const PAYMENT = 'docs/recipes/payment.md'
-const EMAIL = 'docs/recipes/email.md'
+const PAYMENT = 'examples/recipes/payment/README.md'
+const EMAIL = 'examples/recipes/email/README.md'
 
 function readTimeout(page: string): number {
   const section = readFileSync(page, 'utf8').split('## If your provider has a rate limit')[1]

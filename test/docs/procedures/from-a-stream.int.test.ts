@@ -106,7 +106,7 @@ const STEPS: Record<string, Step> = {
 
 describe("the page's steps", () => {
   it('lose and double no event, and neither do their rollbacks', async () => {
-    const page = readFileSync('docs/recipes/from-a-stream.md', 'utf8')
+    const page = readFileSync('examples/recipes/stream-function/README.md', 'utf8')
     const headings = [...page.matchAll(/^## \d\. (.+)$/gm)].map(([, heading = '']) => heading)
     expect(headings).toEqual(Object.keys(STEPS))
     const shop = await setUpStreamShop(OLD)

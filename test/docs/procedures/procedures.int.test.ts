@@ -37,11 +37,11 @@ import { DEPLOY, type Service, type Version } from './set-up.js'
 useShortPolls()
 
 const FAILURES = 'docs/guide/04-failures.md'
-const CHANGE = 'docs/guide/09-change.md'
-const OPERATE = 'docs/guide/10-operate.md'
+const CHANGE = 'docs/changing.md'
+const OPERATE = 'docs/guide/08-operate.md'
 const LEFTOVERS = 'docs/leftovers.md'
-const REBUILD = 'docs/recipes/rebuild-a-view.md'
-const REPAIR = 'docs/recipes/repair.md'
+const REBUILD = 'examples/recipes/rebuild-a-view/README.md'
+const REPAIR = 'examples/recipes/repair/README.md'
 
 /** `npm run test:long` repeats each repair on the other service's table. */
 const services = (usual: Service): Service[] =>

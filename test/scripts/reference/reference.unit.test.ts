@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { listPages, reference } from '../../../scripts/reference/reference.js'
+import { isGenerated } from '../../../scripts/reference/written-pages.js'
 
 const lists = await listPages()
 
@@ -15,7 +16,7 @@ describe('the API reference', () => {
 
   it('matches the docstrings (if not, run `npm run reference`)', () => {
     const committed = readdirSync('docs/reference').map((file) => `docs/reference/${file}`)
-    expect(committed.toSorted()).toEqual([...pages.keys()].toSorted())
+    expect(committed.filter(isGenerated).toSorted()).toEqual([...pages.keys()].toSorted())
     for (const [path, markdown] of pages) expect(readFileSync(path, 'utf8')).toBe(markdown)
   })
 

@@ -5,7 +5,7 @@ import { NEST_COMMAND } from '../../../scripts/try-package/nestjs.js'
 const read = (path: string) => readFileSync(path, 'utf8')
 
 it('the trial runs the command that the NestJS recipe shows', () => {
-  expect(read('docs/recipes/nestjs.md')).toContain(`\nnpx outbox ${NEST_COMMAND}\n`)
+  expect(read('examples/nestjs/README.md')).toContain(`\nnpx outbox ${NEST_COMMAND}\n`)
 })
 
 it("the NestJS app pins this repository's development tools, because the trial builds it with those", () => {

@@ -1,4 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs'
+import { isGenerated } from '../../../scripts/reference/written-pages.js'
 
 /** The paths of all pages, with forward slashes on every system. */
 export const PAGES: readonly string[] = [
@@ -29,7 +30,12 @@ function markdownIn(folder: string): string[] {
 }
 
 /** All pages except the generated ones in `docs/reference`. */
-export const WRITTEN_PAGES: readonly string[] = PAGES.filter((path) => !path.startsWith('docs/reference/'))
+export const WRITTEN_PAGES: readonly string[] = PAGES.filter((path) => !isGenerated(path))
+
+/** The README of a recipe, whose code blocks are quotes from the files beside it. */
+export function isRecipe(path: string): boolean {
+  return /^examples\/(recipes\/[\w-]+|nestjs)\/README\.md$/.test(path)
+}
 
 /** A fenced block of a page. */
 export interface CodeBlock {

@@ -37,7 +37,7 @@ function membersOf(text: string | undefined): readonly string[] {
   return paths
 }
 
-// A different layout is a new format: see docs/data-model.md.
+// A different layout is a new format: see docs/reference/data-model.md.
 it("today's rows, notices and archive lines have the layout of the newest release", async () => {
   const present: RecordedRows = JSON.parse(await recordRows())
   expect(layoutOf(present)).toEqual(recordedReleases().map(layoutOf).at(-1))

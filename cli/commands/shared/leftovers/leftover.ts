@@ -96,5 +96,5 @@ export function withAccess(text: string, leftover: Leftover): string {
 export function withRestoreWarning(text: string, { kind, inboxes }: Leftover): string {
   const isAnotherTable = kind === 'table' || inboxes?.former.tableName !== inboxes?.current.tableName
   if (!isAnotherTable) return text
-  return `${text}. If you have switched to a restored backup, recovering can do harm, so first read docs/from-an-older-backup.md#if-you-have-already-switched-tables`
+  return `${text}. If you have switched to a restored backup, recovering can do harm, so first read docs/restore.md#if-you-have-already-switched-tables`
 }

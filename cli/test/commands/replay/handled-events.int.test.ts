@@ -29,7 +29,10 @@ describe('a replay to one consumer', () => {
         const { code, out, error } = await replay(`--to ${name} ${flags}`)
         expect(code, flags).toBe(1)
         expect(error).toMatch(
-          RegExp(`^inbox +${name} has already handled 1 of 1 event,.*docs/recipes/repair.md`, 'ms'),
+          RegExp(
+            `^inbox +${name} has already handled 1 of 1 event,.*examples/recipes/repair/README.md`,
+            'ms',
+          ),
         )
         expect(out).not.toContain('1 sent')
       }

@@ -290,7 +290,7 @@ describe('a character outside ASCII', () => {
   })
 })
 
-describe('as docs/local-cloud/differences.md says, dynoxide still accepts', () => {
+describe('as docs/reference/local-cloud-differences.md says, dynoxide still accepts', () => {
   it.each<[string, Members]>([
     ['a name that starts with an underscore', update('SET _note = :v', TEXT)],
     ['an empty attribute name', update('SET #a = :v', TEXT, { '#a': '' })],

@@ -3,7 +3,7 @@ import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
 export { Runtime } from 'aws-cdk-lib/aws-lambda'
 export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
-export { shipping } from './guide/08-deploy.js'
+export { shipping } from './guide/07-deploy.js'
 export { topic } from './operations.js'
 export declare const outbox: TransactionalOutbox
 export declare const boundary: ManagedPolicy

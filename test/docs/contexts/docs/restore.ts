@@ -3,9 +3,9 @@ import { orderPlaced } from './guide/03-consume.js'
 
 export { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 export { TransactionalOutbox } from 'serverless-outbox/cdk'
+export { yourProps } from './changing.js'
 export { mailFunction } from './guide/03-consume.js'
-export { shipping, shippingFunction } from './guide/08-deploy.js'
-export { yourProps } from './guide/09-change.js'
+export { shipping, shippingFunction } from './guide/07-deploy.js'
 export const mail = defineConsumer('Mail', { events: [orderPlaced], effects: 'outside' })
 export declare const tableArn: string
 export declare const tableStreamArn: string

@@ -1,0 +1,20 @@
+/** The pages of docs/reference that we write ourselves, with their lines in the list of contents. */
+export const WRITTEN_REFERENCE = [
+  {
+    page: 'data-model.md',
+    name: 'Data model',
+    about: 'The layout and the formats of everything that is stored.',
+  },
+  {
+    page: 'local-cloud-differences.md',
+    name: 'How the local cloud differs',
+    about: 'What the emulator does differently from AWS.',
+  },
+] as const
+
+export function isGenerated(path: string): boolean {
+  return (
+    path.startsWith('docs/reference/') &&
+    !WRITTEN_REFERENCE.some(({ page }) => path === `docs/reference/${page}`)
+  )
+}
