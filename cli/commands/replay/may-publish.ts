@@ -3,6 +3,7 @@
 // only if the receiver's inbox would know that an event had been handled. Any other replay needs `--may-publish`.
 
 import { describeDenials, ignoreDenials, trackDenials } from '../denied-reads.js'
+import { inlineCommand } from '../printed-command.js'
 import { isInApp } from '../shared/deployment/app-stacks.js'
 import type { Consumer, ConsumerAddress } from '../shared/deployment/consumer.js'
 import { isSameQueue } from '../shared/deployment/consumer-queue.js'
@@ -48,7 +49,7 @@ export async function describeRepublishing(
   if (denials !== undefined)
     return `cannot tell whether a receiver can publish events. ${denials.what}: ${denials.fix}. Until then, a real run needs --may-publish`
   if (broken.length > 0)
-    return `cannot tell whether ${broken.join(', ')} can publish events, because a part of it is gone: run \`outbox doctor\`. Until it is repaired, a real run needs --may-publish`
+    return `cannot tell whether ${broken.join(', ')} can publish events, because a part of it is gone: run ${inlineCommand('doctor')}. Until it is repaired, a real run needs --may-publish`
   const names: string[] = []
   for (const consumer of receivers) {
     if (!consumer.canPublish) continue
