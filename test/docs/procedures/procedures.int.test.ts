@@ -39,7 +39,6 @@ useShortPolls()
 const FAILURES = 'docs/guide/04-failures.md'
 const CHANGE = 'docs/changing.md'
 const OPERATE = 'docs/guide/08-operate.md'
-const LEFTOVERS = 'docs/leftovers.md'
 const REBUILD = 'examples/recipes/rebuild-a-view/README.md'
 const REPAIR = 'examples/recipes/repair/README.md'
 
@@ -115,7 +114,7 @@ async function moveObjects(command: string): Promise<void> {
 
 async function copyDrops(names: { TableName: string; oldName: string; newName: string }): Promise<void> {
   const client = new DynamoDBClient(cloud.clientConfig)
-  const code = sampleWith(LEFTOVERS, 'OUTBOX-DROP#').replace('new DynamoDBClient()', 'localClient')
+  const code = sampleWith(CHANGE, 'OUTBOX-DROP#').replace('new DynamoDBClient()', 'localClient')
   const given = { ...names, localClient: client, DynamoDBDocument, paginateQuery }
   await new Function(...Object.keys(given), `return (async () => {${code}})()`)(...Object.values(given))
   client.destroy()
@@ -153,7 +152,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     const checks = (page: string, heading: string) =>
       commandsIn(page, heading).filter((line) => line.includes('outbox'))
     expect(checks(CHANGE, 'Changing a deployed outbox')).toEqual(checks(DEPLOY, 'Deploy'))
-    expect(checks('docs/guide/11-checklist.md', 'Checklist for production')).toEqual(checks(DEPLOY, 'Deploy'))
+    expect(checks(OPERATE, 'Checklist for production')).toEqual(checks(DEPLOY, 'Deploy'))
   })
 
   it('you can look around, and pause a consumer', async () => {
@@ -267,7 +266,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
   })
 
   it('a consumer gets a new name, and its function too', async () => {
-    await follow(LEFTOVERS, 'Give a consumer a new name', {
+    await follow(CHANGE, 'Rename a consumer', {
       changes: [{ shipping: { ...version.shipping, name: 'Dispatch' } }],
       until: /^Shipping +\d+ handled$/m,
     })
@@ -290,7 +289,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
       for (const { pk, sk } of Items)
         if (/^(OUTBOX|INBOX)/.test(pk)) await documents.delete({ TableName, Key: { pk, sk } })
     }
-    const printed = await follow(LEFTOVERS, 'Change the table', {
+    const printed = await follow(CHANGE, 'Change the table', {
       changes: [change],
       byHand: { 'Copy your own items': copyOwnItems },
       fill: (command) => command.replace('<former table>', former),
@@ -314,7 +313,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
       grantIndexPermissions: true,
     }
     const oldName = await outboxName()
-    await follow(LEFTOVERS, 'Move the outbox', {
+    await follow(CHANGE, 'Move the outbox', {
       changes: [{ moved: { table, bucketName } }],
       byHand: {
         'Stop the writers': stopWriters,
@@ -358,7 +357,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
   })
 
   it('the source changes', async () => {
-    await follow(LEFTOVERS, 'Change the source', { changes: [{ source: 'shop.sales' }] })
+    await follow(CHANGE, 'Change the source', { changes: [{ source: 'shop.sales' }] })
     await type('npx outbox verify --stack Shop')
   })
 

@@ -1,4 +1,4 @@
-// Follows the runbook's repair of deleted orders, while their timers keep falling due. The operator does only what the
+// Follows docs/restore.md to repair deleted orders, while their timers keep falling due. The operator does only what the
 // steps say. The other procedures' app keeps no item for an order, so this test has a shop of its own.
 //
 //   minute  0  `reminded` is placed. It gets its reminder in minute 5, and its deadline is in minute 15.
@@ -162,7 +162,7 @@ it('after a repair, a deleted order still expires, a customer can still pay, and
     }
     await cloud.clock.skip(end - cloud.clock.now())
   }
-  const paragraphs = stepsOf(sectionOf('docs/operations.md', REPAIRS[0])).flatMap((step) =>
+  const paragraphs = stepsOf(sectionOf('docs/restore.md', REPAIRS[0])).flatMap((step) =>
     step.split(/\n\n(?! *```)/),
   )
   for (const text of paragraphs) {

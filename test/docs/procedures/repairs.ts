@@ -1,4 +1,4 @@
-// Damages one service's table during a sale, and follows the runbook's repair.
+// Damages one service's table during a sale, and follows the manual's repair.
 
 import { DeleteTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
@@ -35,6 +35,7 @@ import {
 } from './sales.js'
 import type { Service } from './set-up.js'
 
+const RESTORE = 'docs/restore.md'
 const RUNBOOK = 'docs/operations.md'
 const [DAMAGED_ITEMS, DELETED_TABLE] = REPAIRS
 /** Names the statements that let the repair's script read the tables. */
@@ -56,11 +57,11 @@ const runAwsCommands = (names: Names, stubs?: Stubs) => async (step: string) => 
     if (command.startsWith('aws ')) await runAwsCli(cloud, shellWords(command).slice(1), stubs)
 }
 
-/** Runs the runbook's call with the rights of one of the service's writers. @returns the last line that it printed */
+/** Runs the page's call with the rights of one of the service's writers. @returns the last line that it printed */
 async function runScript(service: Service, names: Names, edit = (code: string) => code): Promise<string> {
   const writer = service === 'Shop' ? 'Shop/Orders' : 'Stock/ReservationsFunction'
   const localClient = new DynamoDBClient(await cloud.clientConfigAs(writer))
-  const sample = sampleWith(RUNBOOK, 'copyBack(').replace('new DynamoDBClient()', 'localClient')
+  const sample = sampleWith(RESTORE, 'copyBack(').replace('new DynamoDBClient()', 'localClient')
   const given = { copyBack, localClient, DynamoDBDocument }
   const log = vi.spyOn(console, 'log').mockImplementation(() => {})
   try {
@@ -105,7 +106,7 @@ export async function repairDamagedItems(service: Service): Promise<void> {
   const names = { ...reader, stack: 'Shop', table, copy, time: time.toISOString() }
   const restore = vi.fn()
   const withWrite = (code: string) => code.replace('write: false', 'write: true')
-  await follow(RUNBOOK, DAMAGED_ITEMS, {
+  await follow(RESTORE, DAMAGED_ITEMS, {
     fill: (command) => fillIn(command, names),
     byHand: {
       'Stop the cause': () => service === 'Shop' && stopWriters(),
@@ -132,7 +133,7 @@ export async function repairDamagedItems(service: Service): Promise<void> {
 
 async function reconnectStream(service: Service, names: Names): Promise<void> {
   const streams = { ...version.streams }
-  await follow(RUNBOOK, 'Reconnect the stream', {
+  await follow(RESTORE, 'Reconnect the stream', {
     changes: [{ streams }],
     fill: (command) => (command.includes(' doctor ') ? undefined : fillIn(command, names)),
     byHand: {
@@ -164,7 +165,7 @@ export async function restoreDeletedTable(service: Service): Promise<void> {
 
   const names = { table, 'table ARN': arn, 'TTL attribute': 'obExpiresAt' }
   const stubs = settingStubs(arn, () => cloud.policies.setOnResources(arn, [[arn, statements]]))
-  await follow(RUNBOOK, DELETED_TABLE, {
+  await follow(RESTORE, DELETED_TABLE, {
     byHand: {
       '`<table>$DeletedTableBackup` as `<table>`': async () => {
         await copyTable(documents, backup, table)

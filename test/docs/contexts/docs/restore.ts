@@ -3,6 +3,7 @@ import { orderPlaced } from './guide/03-consume.js'
 
 export { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 export { TransactionalOutbox } from 'serverless-outbox/cdk'
+export { copyBack } from '../../../../examples/recipes/copy-back/copy-back.js'
 export { yourProps } from './changing.js'
 export { mailFunction } from './guide/03-consume.js'
 export { shipping, shippingFunction } from './guide/07-deploy.js'
