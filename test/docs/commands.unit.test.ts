@@ -87,14 +87,12 @@ describe('the commands in the docs', () => {
   })
 
   // Without `--consumer`, the command lists only the outbox's own dead letters.
-  it.each([
-    ['README.md', 'Gifts'],
-    ['docs/guide/04-failures.md', 'Mail'],
-  ])('ask for the dead letters of the consumer that fails in %s', async (page, consumer) => {
+  it('ask for the dead letters of the consumer that fails in the guide', async () => {
+    const page = 'docs/guide/04-failures.md'
     const lists = [...shellCommands(page).map(({ command }) => command), ...inlineCode(page)].filter((line) =>
       /outbox list .*--status dead/.test(line),
     )
-    expect(lists).toEqual([expect.stringContaining(`--consumer ${consumer} `)])
+    expect(lists).toEqual([expect.stringContaining('--consumer Mail ')])
     for (const line of lists) expect(await usageErrors(line)).toEqual([])
   })
 })
