@@ -24,10 +24,11 @@ const MILLION = 1e6
  * The cost of a million events that go through the given steps.
  *
  * @param functionUsd the Lambda cost per event
+ * @param retentionDays how long the table keeps a row, by default as long as for the alternatives
  */
 export function outboxCost(
   steps: readonly Consumption[],
-  { rowBytes, functionUsd }: { readonly rowBytes: number; readonly functionUsd: number },
+  { rowBytes, functionUsd, retentionDays }: AlternativeOptions & { readonly retentionDays?: number },
 ): MillionCost {
   const sum = (of: (step: Consumption) => number): number => steps.reduce((all, step) => all + of(step), 0)
   return {
@@ -35,7 +36,7 @@ export function outboxCost(
     reads: MILLION * sum(({ readUnits }) => readUnits) * PRICE.readUnit,
     events: MILLION * PRICE.event,
     functions: MILLION * functionUsd,
-    storage: MILLION * storageCost(rowBytes),
+    storage: MILLION * storageCost(rowBytes, retentionDays),
   }
 }
 
@@ -112,13 +113,14 @@ export function logCost({ invocations, logBytes }: Pick<Usage, 'invocations' | '
 export const ITEM_OVERHEAD_BYTES = 100
 /** How long TTL is assumed to take to delete an expired item. */
 export const TTL_DELAY_DAYS = 2
-/** How long every way from a table to a bus is assumed to store a row, so that they can be compared. */
-const DAYS = 7 + TTL_DELAY_DAYS
+/** How long the alternatives are assumed to keep a row. An outbox with an archive keeps it as long. */
+const SHORT_RETENTION_DAYS = 7
 export const MONTH_DAYS = 30
 
 /** The cost of storing one row until it is deleted. USD. */
-export function storageCost(rowBytes: number): number {
-  return (((rowBytes + ITEM_OVERHEAD_BYTES) / 1e9) * PRICE.tableGigabyteMonth * DAYS) / MONTH_DAYS
+export function storageCost(rowBytes: number, retentionDays: number = SHORT_RETENTION_DAYS): number {
+  const days = retentionDays + TTL_DELAY_DAYS
+  return (((rowBytes + ITEM_OVERHEAD_BYTES) / 1e9) * PRICE.tableGigabyteMonth * days) / MONTH_DAYS
 }
 
 const WRITE_UNIT_BYTES = 1_024

@@ -190,12 +190,13 @@ function tableToBus({ steps, outbox }: Counts): CostTable {
   const { relay } = outbox.event.full
   const functionUsd = relay === undefined ? 0 : functionCost(SPEEDS.relay, relay) + logCost(relay)
   const inputs = { rowBytes: ROW_BYTES, functionUsd }
+  const withoutArchive = { ...inputs, retentionDays: 30 }
   const { pipes, streamFunction, polling } = alternativeCosts(inputs)
   const costs = [
-    outboxCost([steps.write, steps.relayToArchive], inputs),
-    outboxCost([steps.write, steps.relay], inputs),
+    outboxCost([steps.write, steps.relayToArchive], withoutArchive),
+    outboxCost([steps.write, steps.relay], withoutArchive),
     outboxCost([steps.write, steps.relayToArchive, steps.archive], inputs),
-    outboxCost([steps.write, steps.sweep], inputs),
+    outboxCost([steps.write, steps.sweep], withoutArchive),
     pipes,
     streamFunction,
     polling,
