@@ -1,12 +1,11 @@
-// Makes the site's navigation from the indexes of the three books.
+// Makes the site's navigation from the indexes of the manual and the examples.
 
 import { posix } from 'node:path'
 import type { NavItem, Sidebar, SidebarGroup, SidebarItem } from '@rspress/core'
 import { listedPages, read, routeOf, titleOf } from './pages.ts'
 
-const BOOK_INDEXES = ['docs/README.md', 'docs/operations-index.md', 'examples/README.md'] as const
+const BOOK_INDEXES = ['docs/README.md', 'examples/README.md'] as const
 const REFERENCE_INDEX = 'docs/reference/README.md'
-const LONGEST_OPEN_GROUP = 20
 
 interface Entry {
   readonly path: string
@@ -24,7 +23,7 @@ export interface Book {
   readonly sections: readonly Section[]
 }
 
-/** The three books, and then the reference, which also gets all pages that no book lists. */
+/** The manual, the examples, and then the reference, which also gets all pages that no index lists. */
 export function books(): Book[] {
   const indexed = BOOK_INDEXES.map(readBook)
   const taken = new Set(['README.md', REFERENCE_INDEX, ...indexed.flatMap(pagesOf)])
@@ -49,14 +48,11 @@ function readBook(index: string): Book {
   return { index, sections }
 }
 
-/** A line such as `- <case>: [<title>](<page>)` names its page by that case. Other pages keep their title. */
 function entriesIn(text: string, index: string): Entry[] {
-  return [...text.matchAll(/(?:^- ([^[\n]+): )?\[[^\]]+\]\(([^#)]+\.md)\)/gm)].map(
-    ([, situation, link = '']) => {
-      const path = posix.join(posix.dirname(index), link)
-      return { path, label: situation ?? titleOf(path) }
-    },
-  )
+  return [...text.matchAll(/\]\(([^#)]+\.md)\)/g)].map(([, link = '']) => {
+    const path = posix.join(posix.dirname(index), link)
+    return { path, label: titleOf(path) }
+  })
 }
 
 function pagesOf({ index, sections }: Book): string[] {
@@ -71,10 +67,7 @@ export function navigation(): NavItem[] {
   }))
 }
 
-/**
- * Each page shows its book's sidebar, and the home page shows the manual's. Two chapters of the guide are in a second
- * book too. They keep the manual's sidebar, so that the button "Next" follows the guide.
- */
+/** Each page shows its book's sidebar, and the home page shows the manual's. */
 export function sidebars(): Sidebar {
   const byRoute: Sidebar = {}
   for (const book of books()) {
@@ -86,7 +79,7 @@ export function sidebars(): Sidebar {
 }
 
 function groupOf({ title, entries }: Section): SidebarGroup {
-  return { text: title, items: entries.map(itemOf), collapsed: entries.length > LONGEST_OPEN_GROUP }
+  return { text: title, items: entries.map(itemOf), collapsed: false }
 }
 
 function itemOf({ path, label }: Entry): SidebarItem {

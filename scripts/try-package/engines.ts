@@ -4,7 +4,7 @@ import { runCommand, type Trial } from './trial.js'
 
 /**
  * Points each DynamoDB engine that the registry lacks at this system's engine. These are the `overrides` or
- * `resolutions` that docs/other-installs.md recommends.
+ * `resolutions` that docs/installing.md recommends.
  */
 export async function engineReplacements({ repository }: Trial): Promise<Record<string, string>> {
   const { optionalDependencies } = JSON.parse(await readFile(join(repository, 'package.json'), 'utf8'))

@@ -68,7 +68,7 @@ async function projectFor({ command, from }: Manager, folder: string, trial: Tri
   return { cwd, env }
 }
 
-/** Gives a project the `resolutions` that docs/other-installs.md recommends for a registry that lacks an engine. */
+/** Gives a project the `resolutions` that docs/installing.md recommends for a registry that lacks an engine. */
 async function replaceMissingEngines(project: string, trial: Trial): Promise<void> {
   const resolutions = await engineReplacements(trial)
   const file = join(project, 'package.json')

@@ -31,7 +31,7 @@ export async function addToOldLock(trial: Trial): Promise<string> {
   return `an app with SDK ${version} keeps one copy of the DynamoDB and SQS clients`
 }
 
-/** What docs/other-installs.md recommends for an app that pins its SDK. */
+/** What docs/installing.md recommends for an app that pins its SDK. */
 export const SDK_OVERRIDES: Readonly<Record<string, string>> = {
   '@aws-sdk/client-dynamodb': '$@aws-sdk/client-dynamodb',
 }

@@ -5,11 +5,8 @@ import { lexer, type Token, walkTokens } from 'marked'
 import { describe, expect, it } from 'vitest'
 import { PAGES } from '../support/docs/pages.js'
 
-/** The index of each book. */
-const INDEXES = ['docs/README.md', 'docs/operations-index.md', 'examples/README.md']
-
 /** These have an index of their own. */
-const OUTSIDE_THE_BOOKS = /^docs\/(decisions|reference)\//
+const OUTSIDE_THE_MANUAL = /^docs\/(decisions|reference)\//
 
 /** @param link a path from the folder of `page`, an anchor, or both */
 function isDead(link: string, page: string, anchors: ReadonlySet<string> = new Set()): boolean {
@@ -45,12 +42,12 @@ describe('links in the docs', () => {
     expect(PAGES.filter((path) => path.startsWith('docs/') && !linked.includes(path))).toEqual([])
   })
 
-  it('the indexes of the three books list every page', () => {
-    const listed = INDEXES.flatMap((index) =>
-      parsePage(index).links.map((link) => posix.join(dirname(index), link)),
-    )
-    const pages = PAGES.filter((path) => path.startsWith('docs/') && !OUTSIDE_THE_BOOKS.test(path))
-    expect(pages.filter((path) => !listed.includes(path))).toEqual([])
+  it.each([
+    ['docs/README.md', (path) => path.startsWith('docs/') && !OUTSIDE_THE_MANUAL.test(path)],
+    ['examples/README.md', (path) => path.startsWith('examples/')],
+  ])('the index %s lists every page of its folder', (index, isInFolder) => {
+    const listed = parsePage(index).links.map((link) => posix.join(dirname(index), link))
+    expect(PAGES.filter(isInFolder).filter((path) => !listed.includes(path))).toEqual([index])
   })
 })
 
@@ -59,9 +56,10 @@ describe('links from the code to the docs', () => {
 
   // An anchor that ends in a variable counts as dead, so write each link out. Only an alarm's description adds
   // its own anchor, which test/cdk/monitoring/alarms.runbook.unit.test.ts checks.
-  it("today's links lead to a page and a heading", () => {
+  it('lead to a page and a heading', () => {
     const links = sourceFiles().flatMap(
-      (path) => readFileSync(path, 'utf8').match(/(?<![\w/])docs\/[\w/-]+\.md(?:#[\w$-]*)?/g) ?? [],
+      (path) =>
+        readFileSync(path, 'utf8').match(/(?<![\w/])(?:docs|examples)\/[\w/-]+\.md(?:#[\w$-]*)?/g) ?? [],
     )
     expect(links).toContain('docs/operations.md#consumer-crashing')
     expect(dead([...new Set(links)])).toEqual([])
@@ -79,7 +77,7 @@ function sourceFiles(): string[] {
 interface MarkdownPage {
   /** The targets of links and images. */
   readonly links: readonly string[]
-  /** The anchors that GitHub generates for the headings, and those that stand in for a moved heading. */
+  /** The anchors that GitHub generates for the headings. */
   readonly anchors: ReadonlySet<string>
   /** The contents of inline code spans. */
   readonly codes: readonly string[]
@@ -99,7 +97,6 @@ function parsePage(path: string): MarkdownPage {
   void walkTokens(lexer(readFileSync(path, 'utf8')), (token: Token) => {
     if (token.type === 'link' || token.type === 'image') links.push(String(token['href']))
     if (token.type === 'heading') anchors.add(slugger.slug(plainText(token)))
-    if (token.type === 'html') for (const [, id = ''] of token.raw.matchAll(/<a id="(.+?)"/g)) anchors.add(id)
     if (token.type === 'codespan') codes.push(String(token['text']))
   })
   const page = { links, anchors, codes }

@@ -70,7 +70,7 @@ it('docs/deploying.md shows the bundling settings that the trial tests', async (
 
 it('the docs show the production install and the SDK override that the trial tests', async () => {
   expect(await readFile('docs/installing.md', 'utf8')).toContain(`\nnpm ${PRODUCTION_INSTALL}\n`)
-  const page = await readFile('docs/other-installs.md', 'utf8')
+  const page = await readFile('docs/installing.md', 'utf8')
   expect(page.replaceAll(' ', '')).toContain(JSON.stringify({ overrides: SDK_OVERRIDES }))
 })
 
