@@ -55,7 +55,7 @@ function docsOf(node: Node): JSDoc[] {
 
 function textOf(comment: JSDoc | JSDocTag): string {
   return (comment.getCommentText()?.trim() ?? '')
-    .replace(/\bdocs\/([\w-]+\.md(?:#[\w-]+)?)/g, '[$&](../$1)')
+    .replace(/\bdocs\/([\w/-]+\.md(?:#[\w-]+)?)/g, '[$&](../$1)')
     .replace(BARE_ADDRESS, '<$&>')
 }
 

@@ -48,7 +48,10 @@ export class TypeText {
 
   of(node: Node): string {
     const declaration = this.#api.declarationOf(node)
-    if (declaration !== undefined && !this.#api.isPublic(declaration)) return this.#unexported(declaration)
+    if (declaration !== undefined && !this.#api.isPublic(declaration)) {
+      const usual = usualArgument(node, declaration)
+      return usual === undefined ? this.#unexported(declaration) : this.of(usual)
+    }
     if (declaration !== undefined) this.named.add(declaration)
     if (Node.isParameterDeclaration(node)) return this.#parameter(node)
     if (Node.isTypeLiteral(node)) return this.#object(node.getMembers())
@@ -107,6 +110,15 @@ export class TypeText {
   #optional(type: Node | undefined): string {
     return type === undefined ? 'unknown' : this.of(type)
   }
+}
+
+/** The type argument that a conditional type stands for if none of its conditions holds. */
+function usualArgument(reference: Node, declaration: Declaration): Node | undefined {
+  if (!Node.isTypeReference(reference) || !Node.isTypeAliasDeclaration(declaration)) return undefined
+  let type = declaration.getTypeNodeOrThrow()
+  while (Node.isConditionalTypeNode(type)) type = type.getFalseType()
+  const index = declaration.getTypeParameters().findIndex((each) => each.getName() === type.getText())
+  return reference.getTypeArguments()[index]
 }
 
 function withoutComments(text: string): string {

@@ -10,6 +10,11 @@ export const WRITTEN_REFERENCE = [
     name: 'How the local cloud differs',
     about: 'What the emulator does differently from AWS.',
   },
+  {
+    page: 'permissions.md',
+    name: 'Permissions',
+    about: 'The grants and IAM actions that each command needs.',
+  },
 ] as const
 
 export function isGenerated(path: string): boolean {
