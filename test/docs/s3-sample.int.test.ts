@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { App, Stack } from 'aws-cdk-lib'
@@ -16,23 +17,31 @@ const ASSET = join(FOLDER, 'asset')
 beforeAll(() => mkdir(ASSET, { recursive: true }))
 afterAll(() => rm(FOLDER, { recursive: true }))
 
-const findBlock = (text: string): string =>
-  String(codeBlocks('docs/sources.md').find(({ code }) => code.includes(text))?.code)
-const DEFINITION = findBlock('const thumbnails')
-const UNIT_TEST = DEFINITION + findBlock('recordConsumer(')
-
+const RECIPE = 'examples/recipes/s3-events'
 const IMPORT = /^import .*\n/gm
+
+/** The imports of a recipe's file from packages. Its README quotes the code without them. */
+const importsOf = (file: string): string =>
+  (readFileSync(`${RECIPE}/${file}`, 'utf8').match(IMPORT) ?? [])
+    .filter((line) => !line.includes("'./"))
+    .join('')
+const findBlock = (text: string): string =>
+  String(codeBlocks(`${RECIPE}/README.md`).find(({ code }) => code.includes(text))?.code)
+const DEFINITION = importsOf('thumbnails.ts') + findBlock('const thumbnails')
+const UNIT_TEST =
+  DEFINITION + importsOf('checks.ts') + findBlock('const upload') + findBlock('recordConsumer(')
+
 let files = 0
 
 /** Runs the page's code with the variables that the page leaves to the reader. */
-async function run(code: string, scope: object, stack?: Stack): Promise<void> {
+async function run(code: string, scope: object): Promise<void> {
   const file = join(FOLDER, `${files++}.ts`)
   const body = code.replace(IMPORT, '').replace(/^export /gm, '')
   await writeFile(
     file,
     `${code.match(IMPORT)?.join('')}export async function run({ ${Object.keys(scope)} }) {\n${body}}`,
   )
-  await (await import(file)).run.call(stack, scope)
+  await (await import(file)).run(scope)
 }
 
 const handlers = { 'Object Created': vi.fn() }
@@ -64,7 +73,7 @@ it("the S3 sample passes the page's tests, handles an upload once, and ignores t
     topic: new Topic(stack, 'Alarms'),
     handler: handlerFunction(stack, 'Resize', { code: Code.fromAsset(ASSET) }),
   }
-  await run(DEFINITION + findBlock('new OutboxConsumer'), resources, stack)
+  await run(DEFINITION + importsOf('stack.ts') + findBlock('new OutboxConsumer'), { ...resources, stack })
   const cloud = await startEnforcedCloud({ assembly: app.synth().directory })
   onTestFinished(() => cloud.stop())
 

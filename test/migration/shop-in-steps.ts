@@ -1,5 +1,5 @@
 // The shop of examples/existing-service after each step of docs/moving.md. Step 0 is the dual write.
-// It has the guide's consumer, which a rule invokes directly, and one with its own queue, as in docs/from-a-dual-write.md.
+// It has that page's consumer, which a rule invokes directly, and one with its own queue, as in its special cases.
 
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-// The routes and the cache of docs/unit-of-work.md, in the real libraries and on a real engine.
+// The routes and the cache of docs/unit-of-work.md and its recipe, in the real libraries and on a real engine.
 
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
@@ -15,6 +15,7 @@ import { describe, expect, it, onTestFinished } from 'vitest'
 import { z } from 'zod'
 import { productReserved } from '../docs/contexts/docs/order-writer.js'
 import { sampleWith } from '../docs/stack-samples.js'
+import { codeBlocks } from '../support/docs/pages.js'
 import { useDynamoDbEngine } from '../support/dynamodb-engine.js'
 import { capturedOutput } from '../support/output.js'
 
@@ -23,10 +24,15 @@ capturedOutput()
 
 const Key = { pk: 'PRODUCT#mug', sk: 'PRODUCT' }
 const REFUSED = 402
+const PAGES = ['docs/unit-of-work.md', 'examples/recipes/routes/README.md']
 
 /** Runs the page's block that has this text, and returns the value of the expression `result`. */
 function runBlock<Result>(text: string, given: object, result = 'undefined'): Promise<Result> {
-  const source = sampleWith('docs/unit-of-work.md', text).replace(/^export /gm, '')
+  const page = PAGES.find((one) => codeBlocks(one).some(({ code }) => code.includes(text)))
+  const source = sampleWith(page ?? expect.unreachable(`No block has ${text}`), text).replace(
+    /^export /gm,
+    '',
+  )
   const { code } = transformSync(source, { loader: 'ts' })
   const body = `return (async () => {\n${code}\nreturn ${result}\n})()`
   return new Function(...Object.keys(given), body)(...Object.values(given))
