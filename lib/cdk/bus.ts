@@ -144,8 +144,8 @@ export function foreignBusWarnings(outbox: Publisher): readonly Warning[] {
 export function busWithoutExport(scope: Construct, eventBus: IEventBus): IEventBus {
   const home = Stack.of(eventBus)
   const resource = eventBus.node.defaultChild
-  // A bus from another copy of the CDK fails `instanceof`, and so keeps its export. Stacks of 0.16.0 import that export,
-  // and CloudFormation refuses to remove one that is in use.
+  // A bus from another copy of the CDK fails `instanceof`, and so keeps its export. Deployed stacks may import that
+  // export, and CloudFormation refuses to remove one that is in use.
   if (Stack.of(scope) === home || !(resource instanceof CfnEventBus)) return eventBus
   if (typeof finalProperty(resource, 'name') !== 'string') return eventBus
   scope.node.addDependency(resource)

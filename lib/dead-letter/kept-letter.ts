@@ -82,8 +82,8 @@ export function tagOf(text: string): string {
 
 /**
  * Returns a key such as `dead-letters/2026-11-30T09-15-00.000Z_<message ID>_<event>_<aggregate>_<group>.json`. Keys sort
- * by age. A message always gets the same key, so moving it twice leaves one object. Version 0.3.0 takes the tags for a
- * part of the message ID, and so still finds the object.
+ * by age. A message always gets the same key, so moving it twice leaves one object. A key of format 3 ends after the
+ * message ID.
  */
 export function keptKey(letter: Pick<KeptLetter, 'sentAt' | 'messageId'> & Partial<KeptLetter>): string {
   const { sentAt, messageId, body = '', attributes = {}, groupId = '' } = letter

@@ -28,7 +28,7 @@ export function eventIn({ body, attributes }: Content): LetterEvent {
     Object.entries(attributes).map(([name, { StringValue }]) => [name, StringValue]),
   )
   if (envelope !== undefined && hasCopiedMetadata(envelope)) {
-    // Releases up to 0.6.0 put the original event's ID into such a letter's key, and some of its labels. So only the
+    // Up to format 6, such a letter's key and some of its labels have the original event's ID. So only the
     // message's ID is sure to find the letter.
     const own = labels['eventType'] === eventType ? labels : { eventType }
     return { envelope, metadata: {}, field: searchIn({ ...own, eventId: undefined }) }

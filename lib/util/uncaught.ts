@@ -10,7 +10,8 @@ const waiting = new Map<() => void, NodeJS.Timeout>()
 export function ifUncaught(report: () => void): void {
   if (waiting.size === 0) {
     process.on('uncaughtExceptionMonitor', reportAll)
-    // Lambda's listener ends the process. Without one, a rejection becomes an uncaught exception, and must stay one.
+    // A runtime may have a listener that ends the process. Without one, as in Lambda's newest runtime, a rejection
+    // becomes an uncaught exception, and must stay one.
     if (process.listenerCount('unhandledRejection') > 0)
       process.prependListener('unhandledRejection', reportAll)
   }

@@ -9,7 +9,7 @@ import { type Aggregate, inboxKey } from './inbox-store.js'
 export interface HeldCopy {
   readonly eventId: string
   readonly body: string
-  /** Absent in a copy that 0.3.0 or earlier wrote. */
+  /** Absent in a copy of format 3. */
   readonly messageId?: string
   /** How often SQS had delivered the message when the copy was written. */
   readonly attempt: number
