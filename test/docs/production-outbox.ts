@@ -1,5 +1,4 @@
 import { Duration, type Stack } from 'aws-cdk-lib'
-import { AttributeType, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { shipping } from './guide-shop-events.js'
@@ -14,10 +13,5 @@ export function addProductionOutbox(stack: Stack): TransactionalOutbox {
     ordersFunction: handlerFunction(stack, 'Orders', SIZE),
     shippingFunction: handlerFunction(stack, 'Shipping', SIZE),
     shipping,
-    shipments: new TableV2(stack, 'Shipments', {
-      partitionKey: { name: 'pk', type: AttributeType.STRING },
-      sortKey: { name: 'sk', type: AttributeType.STRING },
-      timeToLiveAttribute: 'obExpiresAt',
-    }),
   })
 }

@@ -7,13 +7,13 @@ it('each table that a page creates has point-in-time recovery, so that the runbo
       .filter(({ code }) => /new Table(V2)?\(/.test(code))
       .map(({ code }) => ({ page, code })),
   )
-  expect(tables.map(({ page }) => page)).toContain('docs/guide/03-consume.md')
+  expect(tables.map(({ page }) => page)).toContain('docs/tables.md')
   expect(tables.filter(({ code }) => !code.includes('pointInTimeRecoveryEnabled: true'))).toEqual([])
 })
 
-it("the guide's production tables have deletion protection, and a change of `tableProps` keeps it", () => {
-  const samples = ['guide/03-consume', 'guide/07-deploy', 'changing']
+it('the production tables have deletion protection, and a change of `tableProps` keeps it', () => {
+  const samples = ['tables', 'guide/07-deploy', 'changing']
     .flatMap((name) => codeBlocks(`docs/${name}.md`))
-    .filter(({ code }) => /new TableV2\(|tableProps:/.test(code))
+    .filter(({ code }) => /new TableV2\(this, 'Shipments'|tableProps:/.test(code))
   expect(samples.map(({ code }) => code.includes('deletionProtection: true'))).toEqual([true, true, true])
 })

@@ -1,4 +1,4 @@
-export { orderPaid } from '../cookbook.js'
+export { orderPaid } from '../../../guide-shop-events.js'
 export { body, orderPlaced, userId } from '../order-writer.js'
 
 export declare const requestKey: string

@@ -1,8 +1,8 @@
 import type { TableV2 } from 'aws-cdk-lib/aws-dynamodb'
 import type { IFunction } from 'aws-cdk-lib/aws-lambda'
 
-export { orderCancelled } from '../../../guide-shop-events.js'
-export { orderPaid, outbox } from '../cookbook.js'
+export { orderCancelled, orderPaid } from '../../../guide-shop-events.js'
+export { outbox } from '../consumers.js'
 export { orderPlaced } from '../order-writer.js'
 
 export declare const table: TableV2
