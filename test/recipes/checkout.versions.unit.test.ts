@@ -42,7 +42,7 @@ async function changeApp(name: string, edits: [file: string, from: RegExp, to: s
 
 /** Makes the edits under "Add a step" on the recipe's page. */
 function addStep(): Promise<Version> {
-  const page = readFileSync('docs/recipes/process-manager.md', 'utf8')
+  const page = readFileSync('examples/recipes/checkout/README.md', 'utf8')
   const quoted = (beginning: string) =>
     page.split('`').find((code) => code.startsWith(beginning)) ??
     expect.unreachable(`The page has no code that begins with ${beginning}`)
