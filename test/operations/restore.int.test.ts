@@ -4,13 +4,19 @@
 import { DynamoDB } from '@aws-sdk/client-dynamodb'
 import { Lambda } from '@aws-sdk/client-lambda'
 import { DynamoDBDocument } from '@aws-sdk/lib-dynamodb'
-import type { TableAttributesV2 } from 'aws-cdk-lib/aws-dynamodb'
+import { App, Stack } from 'aws-cdk-lib'
+import { Template } from 'aws-cdk-lib/assertions'
+import { type TableAttributesV2, TableV2 } from 'aws-cdk-lib/aws-dynamodb'
+import type { ConsumerDefinition } from 'serverless-outbox'
+import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { useShortPolls } from '../../cli/test/commands/erase/short-polls.js'
-import { signIn } from '../../cli/test/commands/set-up.js'
+import { addFunction, signIn } from '../../cli/test/commands/set-up.js'
 import { waitInCloudTime } from '../../cli/test/commands/skip-waits.js'
+import { ENVIRONMENT } from '../../lib/environment.js'
 import { startEnforcedCloud } from '../../local/test/support/enforced-cloud.js'
-import { sampleWith } from '../docs/stack-samples.js'
+import { definitionOf } from '../docs/procedures/definitions.js'
+import { runSample, sampleWith } from '../docs/stack-samples.js'
 import { runCli } from '../support/cli/run-cli.js'
 import { readSections } from '../support/docs/runbook.js'
 import { followCloudClock } from '../support/time/follow-cloud.js'
@@ -141,4 +147,26 @@ it("a consumer's own inbox is restored with the page's sample, and `recover` nam
   await cloud.clock.advance('5m')
   expect((await readEffects('Notify')).filter((order) => order > 7)).toEqual([8, 9])
   expect(await run('status')).toMatch(/consumer Notify +0 waiting, 0 dead/)
+})
+
+it("an inbox in the outbox's table needs no change for the page's import", () => {
+  const stack = new Stack(new App(), 'Shop')
+  const tableArn = 'arn:aws:dynamodb:eu-west-1:111111111111:table/Orders2'
+  const code = `${sampleWith('docs/restore.md', 'fromTableAttributes')}; return outbox`
+  const outbox = runSample<TransactionalOutbox>(stack, code, {
+    TableV2,
+    tableArn,
+    tableStreamArn: `${tableArn}/stream/2026-11-30T12:00:00.000`,
+    yourProps: { source: 'shop', monitoring: false },
+  })
+  const mail = definitionOf({ name: 'Mail', log: 'Mail', types: ['OrderPlaced'], effects: 'outside' })
+  outbox.addConsumer<ConsumerDefinition>(mail, {
+    handler: addFunction(stack, 'Mail'),
+    inbox: { table: outbox.table },
+  })
+  Template.fromStack(stack).hasResourceProperties('AWS::Lambda::Function', {
+    Environment: {
+      Variables: { [ENVIRONMENT.inboxTableName]: 'Orders2', [ENVIRONMENT.inboxTtlAttribute]: 'obExpiresAt' },
+    },
+  })
 })
