@@ -1,4 +1,4 @@
-// The copies that `outbox erase` cannot remove. docs/personal-data.md has the same list, with more detail.
+// The copies that `outbox erase` cannot remove. docs/personal-data.md has the same list.
 
 import { ListArchivesCommand } from '@aws-sdk/client-eventbridge'
 import { paginate } from '../../../lib/aws/paginate.js'

@@ -1,6 +1,10 @@
 // A consumer that takes none of the outbox's listed sources may be another service's. So such a consumer fails the erasure
 // only if it cannot be read, or on evidence: the pattern takes one of the aggregate's events, or a dead letter is from this
 // outbox. After a failure the events stay, because the next run needs that evidence.
+//
+// The report can leave out two kinds of receiver. A consumer of only unlisted sources that has neither a rule nor alarms
+// is found only if it shares a stack with the outbox or one of its consumers. And the user's own rule for an unlisted
+// source is named only while the aggregate still has an event with that source, so a second run does not name it.
 
 import { parseSources } from '../../../lib/environment.js'
 import { eventIdWords, inlineCommand } from '../printed-command.js'

@@ -8,7 +8,10 @@ import type { ExitCode, Terminal } from '../terminal.js'
 export function statusCommand(terminal: Terminal, ended: (code: ExitCode) => void): Command {
   return withOperateOptions(
     new Command('status').description(
-      'Shows how many events are waiting, where, and for how long. Changes nothing.',
+      'Shows how many events are waiting, where, and for how long. Changes nothing. ' +
+        'Pending events are due but have not reached the bus, and include the retrying ones. ' +
+        "A consumer's waiting events include those that it is handling or will retry. " +
+        'Undelivered events are those that EventBridge could not put into its queue.',
     ),
     'insteadOfStack',
   ).action(async (options: OperateOptions) => {

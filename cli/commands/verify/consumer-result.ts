@@ -71,7 +71,7 @@ export function describeOtherReader(reconciled: ReconciledConsumer): string[] {
   const taken = reconciled.tally.unknown.get('otherReader')
   if (taken === undefined) return []
   return [
-    `Something besides \`createConsumer\` takes the messages of ${reconciled.consumer.name}. Look for code around the handler, a filter on the mapping, or another reader of the queue. Drop the events that it has handled. If they were lost, this sends all that the inbox lacks from that time, dead letters included: ${replayCommand(reconciled, taken)}`,
+    `Something besides \`createConsumer\` takes the messages of ${reconciled.consumer.name}. Look for code around the handler, a filter on the mapping, or another reader of the queue. Drop the events that it has handled, or has filtered on purpose. If there is no such code, the function has crashed or its log yields no metrics. If the events were lost, this sends all that the inbox lacks from that time, dead letters included: ${replayCommand(reconciled, taken)}`,
   ]
 }
 

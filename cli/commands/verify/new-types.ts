@@ -2,6 +2,11 @@
 // writer went live first. Until a consumer has subscribed to a type that already flows, other code may handle it.
 //
 // Only the rows can tell the two apart. The hourly check sees every row, and keeps each type's first one in its checkpoint.
+// It also scans the rows from before its start, unless the table is too large. Then it counts no type as new until it
+// has run for a day, or since the outbox was created.
+//
+// A release begins when the outbox's stack is first deployed from an app that has the subscription. For a consumer in
+// another app, it begins with that consumer's own deployment.
 
 import { type FirstRow, readSeenTypes } from '../../verifier/checkpoint.js'
 import { goOnIfDenied } from '../denied-reads.js'

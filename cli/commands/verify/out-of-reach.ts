@@ -1,4 +1,7 @@
 // `verify` fails if a part of its range is too old to check, because events may have been lost in that part.
+// That is so if its events may have left the table, or if a lost event would look like any of these: one whose inbox
+// record has expired, an expired dead letter, or one that other code has handled. The last can happen after 14 days,
+// for a consumer with the user's own queue or in another language.
 
 import { inlineCommand } from '../printed-command.js'
 import { hasArchive } from '../shared/aws/archive.js'

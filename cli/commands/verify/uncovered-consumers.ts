@@ -166,7 +166,7 @@ function handlesType(subscription: Subscription, type: string, sources: readonly
 }
 
 function describeWrongSource(source: string, types: readonly string[]): string {
-  return `A consumer handles ${listFirst(types)}, but no checked consumer takes such events from the unlisted source ${source}. Correct the writer's source. To deliver these events, add that source both to \`additionalSources\` and to the consumer's \`sources\`. See docs/verify.md#several-sources.`
+  return `A consumer handles ${listFirst(types)}, but no checked consumer takes such events from the unlisted source ${source}. Correct the writer's source. To deliver these events, add that source both to \`additionalSources\` and to the consumer's \`sources\`, deploy, and replay the events that \`verify\` then lists as earlier. See docs/sources.md#an-unlisted-source.`
 }
 
 function describeUnchecked(name: string, sources: readonly string[]): string {

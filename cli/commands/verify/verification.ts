@@ -10,7 +10,10 @@ export interface Verification {
   readonly events: number
   /** An event counts once for each consumer that misses it. */
   readonly missing: number
-  /** Whether everything was checked, and every event is accounted for. */
+  /**
+   * Whether everything was checked, and every event is accounted for. It is false while overdue events wait in the table,
+   * and for a range that begins before the table was restored. Events that no consumer has a handler for don't affect it.
+   */
   readonly complete: boolean
   /** The stacks that were searched for consumers. */
   readonly stacks: readonly string[]
