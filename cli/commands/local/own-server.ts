@@ -1,3 +1,7 @@
+// Runs the command of `outbox local --as`. On Ctrl-C the command stops first, and then the local cloud. If the command
+// exits, the local cloud stops with the same code, and discards the events that are still on their way. A deployment of
+// `--watch` restarts the command only if its variables end up different. A process that has detached itself is not stopped.
+
 import { isDeepStrictEqual } from 'node:util'
 import { LocalCloudError } from '../../../local/cloud/core/errors.js'
 import type { LocalCloud } from '../../../local/cloud/index.js'

@@ -1,4 +1,5 @@
 // Finds the items that a call reads, and whether the open transaction has written one of them. If in doubt, it finds none.
+// So it misses a read with an index, a filter, a projection, a range or a `Limit`.
 
 import {
   awsOperationOf,
