@@ -1,12 +1,12 @@
+import { readFileSync } from 'node:fs'
 import DataLoader from 'dataloader'
 import { transformSync } from 'esbuild'
-import { createConsumer, defineConsumer, type OutboxEvent, PermanentError } from 'serverless-outbox'
+import { createConsumer, type OutboxEvent, PermanentError } from 'serverless-outbox'
 import { recordConsumer } from 'serverless-outbox/testing'
 import { expect, it, vi } from 'vitest'
+import { orderChanged, search } from '../../examples/recipes/bulk-api/definitions.js'
 import { eventBatch, failures } from '../consumer/set-up.js'
 import { capturedOutput } from '../support/output.js'
-import { BULK_URL, orderChanged } from './contexts/docs/batches.js'
-import { sampleWith } from './stack-samples.js'
 
 capturedOutput()
 
@@ -34,11 +34,11 @@ const bulkApi = (statusOf: (entry: Entry) => number) =>
     return Response.json({ items: entries.map((entry) => ({ index: { status: statusOf(entry) } })) })
   })
 
-/** @param create takes the place of the page's `createConsumer` */
-function runPage(fetch: Fetch, create: unknown = createConsumer) {
-  const sample = sampleWith('docs/batches.md', 'new DataLoader').replace('export const', 'const')
-  const library = { createConsumer: create, defineConsumer, PermanentError }
-  const names = { ...library, DataLoader, orderChanged, BULK_URL, fetch }
+/** @param create takes the place of the recipe's `createConsumer` */
+function runRecipe(fetch: Fetch, create: unknown = createConsumer) {
+  const source = readFileSync('examples/recipes/bulk-api/search.ts', 'utf8')
+  const sample = source.replace(/^import .*$/gm, '').replace('export const', 'const')
+  const names = { createConsumer: create, PermanentError, DataLoader, search, fetch }
   const code = `${transformSync(sample, { loader: 'ts' }).code}; return handler`
   return new Function(...Object.keys(names), code)(...Object.values(names))
 }
@@ -64,9 +64,9 @@ const changeOf = (aggregateId: string, aggregateVersion: number, status: string)
 const hundredOrders = () =>
   eventBatch(...Array.from({ length: 100 }, (_, id) => changeOf(String(id), 1, 'paid')))
 
-it("the page's DataLoader makes one call for 100 events, and fails only those that the API has refused", async () => {
+it("the recipe's DataLoader makes one call for 100 events, and fails only those that the API has refused", async () => {
   const fetch = bulkApi(({ _id }) => ({ 7: 400, 70: 429 })[_id] ?? 201)
-  expect(await runPage(fetch)(hundredOrders())).toEqual(failures(7, 70))
+  expect(await runRecipe(fetch)(hundredOrders())).toEqual(failures(7, 70))
   expect(fetch).toHaveBeenCalledOnce()
 })
 
@@ -74,12 +74,12 @@ it.each([
   ['fails', () => new Response(null, { status: 503 })],
   ['leaves out entries', () => Response.json({ items: [{ index: { status: 201 } }] })],
 ])('every event comes again if the API %s', async (_, respond) => {
-  expect((await runPage(async () => respond())(hundredOrders())).batchItemFailures).toHaveLength(100)
+  expect((await runRecipe(async () => respond())(hundredOrders())).batchItemFailures).toHaveLength(100)
 })
 
 it('a retried older event and a duplicate both succeed, and leave the newer document', async () => {
   const { stored, fetch } = createIndex()
-  const handler = runPage(fetch)
+  const handler = runRecipe(fetch)
   const paid = changeOf('1', 0, 'paid')
   const refunded = changeOf('1', 1, 'refunded')
 
@@ -92,7 +92,7 @@ it('a retried older event and a duplicate both succeed, and leave the newer docu
 
 it('an event without `aggregateVersion` becomes a dead letter at once, and is not sent', async () => {
   const { fetch } = createIndex()
-  const { handler, deadLetters } = runPage(fetch, recordConsumer)
+  const { handler, deadLetters } = runRecipe(fetch, recordConsumer)
   await handler(eventBatch(orderChanged.create({ aggregateId: '1', data: documentOf('paid') })))
   expect(JSON.stringify(deadLetters)).toContain('NoAggregateVersion')
   expect(fetch).not.toHaveBeenCalled()

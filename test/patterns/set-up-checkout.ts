@@ -14,7 +14,7 @@ import { type BadWeekend, setUpBadWeekend } from './bad-weekend.js'
 import { addGuideStack, pageFunction } from './guide-stack.js'
 
 const CONSUMERS = 'docs/consumers.md'
-const COOKBOOK = 'docs/cookbook.md'
+const ORDERING = 'docs/ordering.md'
 const RATE_LIMITS = 'docs/rate-limits.md'
 
 /** The checkout app, and the guide's stack with the samples of the pages on consumers, another system, rate limits and several items. */
@@ -74,10 +74,10 @@ function addSamples(app: App, providerUrl: string): void {
   const functionOf = (id: string, page: string, exported: string): unknown =>
     pageFunction(stack, id, takenForGranted + sampleWith(page, exported), exported)
 
-  runSample(stack, sampleWith(COOKBOOK, 'crmFunction'), {
+  runSample(stack, sampleWith(ORDERING, 'crmFunction'), {
     outbox,
     crm: defineConsumer('Crm', { events: [orderPlaced, orderPaid], effects: 'outside' }),
-    crmFunction: functionOf('Crm', COOKBOOK, 'crmHandler'),
+    crmFunction: functionOf('Crm', ORDERING, 'crmHandler'),
   })
   const mailer = (id: string, definition: string): unknown =>
     pageFunction(

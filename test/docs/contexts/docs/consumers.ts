@@ -5,7 +5,9 @@ import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { z } from 'zod'
 
 export { Duration } from 'aws-cdk-lib'
-export { createConsumer, defineConsumer } from 'serverless-outbox'
+export { createConsumer, defineConsumer, defineEvent } from 'serverless-outbox'
+export { z } from 'zod'
+export { bulkMail, urgentMail } from '../../consumer-page-events.js'
 export { books } from '../../guide-shop-events.js'
 
 const paid = z.object({ total: z.number() })
@@ -21,3 +23,6 @@ export declare const bookings: TableV2
 export declare const shippingFunction: LambdaFunction
 export declare const shippingTable: TableV2
 export declare const outbox: TransactionalOutbox
+export declare const bulkFunction: LambdaFunction
+export declare const urgentFunction: LambdaFunction
+export declare const pythonFunction: LambdaFunction
