@@ -20,7 +20,7 @@ import { mail, orderPlaced } from './guide-shop-events.js'
 import { addProductionOutbox, DEPLOY } from './production-outbox.js'
 import { runSample, sampleWith } from './stack-samples.js'
 
-const PIPELINES = 'docs/pipelines.md'
+const DEPLOYING = 'docs/deploying.md'
 const DENIED = /lack permission|not authorized|^unknown /m
 
 useShortPolls()
@@ -53,7 +53,7 @@ function setUpApp(): App {
 
   handlerFunction(tools, 'Step', { role: new Role(tools, 'Checks', { roleName: 'shop-checks', assumedBy }) })
   shop.addStackDependency(tools)
-  runSample(shop, sampleWith(PIPELINES, 'fromRoleName'), { outbox })
+  runSample(shop, sampleWith(DEPLOYING, 'fromRoleName'), { outbox })
   outbox.grantVerify(handlerFunction(shop, 'OnlyVerifies').role as IRole)
   return app
 }
@@ -94,11 +94,11 @@ describe("a pipeline's role", () => {
     const tools = new Stack(new App(), 'Tools', { env })
     const prod = new Stage(tools, 'Prod', { env })
     const shop = new Stack(prod, 'Shop')
-    runSample(shop, sampleWith(PIPELINES, 'fromRoleName'), { outbox: addProductionOutbox(shop) })
+    runSample(shop, sampleWith(DEPLOYING, 'fromRoleName'), { outbox: addProductionOutbox(shop) })
     const source = CodePipelineSource.gitHub('example/shop', 'main')
     const synth = new ShellStep('Synth', { input: source, commands: ['npx cdk synth'] })
     const pipeline = new CodePipeline(tools, 'Pipeline', { synth })
-    const step = sampleWith(PIPELINES, 'addStage')
+    const step = sampleWith(DEPLOYING, 'addStage')
     runSample(tools, step, { CodeBuildStep, pipeline, prod, source })
 
     expect(step).toContain(`--stack ${shop.stackName}'`)
