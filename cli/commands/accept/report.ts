@@ -76,6 +76,30 @@ function disagrees(check: CheckResult): boolean {
   return ['fail', 'differs'].includes(outcomeOf(check))
 }
 
+const READING_NOTES = [
+  "Look at `retry-backoff` first, because every consumer's retries depend on it.",
+  'After a `fail`, the column `affects` lists what relies on the assumption. Send us the report before you rely on that part.',
+  'After a `not run`, fix the cause in the column `actual`, and run the command again. `transaction-token` needs a conflict, and `consumer-batch` a batch of over ten messages, so those may only need another run.',
+  'The checks that begin with `custom-` matter only if you set `customEventBus`. In a Region without v2 buses they are `not run`, which does not fail the run.',
+  'Expect `transaction-conflicts` to differ, because the local cloud has no conflicts by default.',
+  'Lambda may limit a new account to ten concurrent executions, which can add two minutes to the p99 latency.',
+]
+
+const NOT_TESTED = [
+  'TTL, KMS keys, VPCs, several Regions, throttling, and the move of old dead letters to S3.',
+  'Alarms that take 15 minutes to react, the alarms of a failing or crashing consumer, and notifying a topic.',
+  'The schedules of the keeper and the hourly check. The run invokes both directly, and tests only the first hourly check.',
+  '`consumer-stalled`, except with a stopped consumer, a disconnected one, and an ordered one that waits briefly.',
+  "A `RateLimit`'s pauses, `withTurns` and `handlerTime`. `consumer-rate-limit` has two consumers at 2 events a second, and allows a third start in a second, because a function can wake up late.",
+  'A `batch` handler that fails, or that has more than 512 MB. A larger function can reach a higher rate.',
+  'Whether `grantPause` allows disabling an event source mapping.',
+  "What `doctor` and `verify` read in CloudFormation's stack events after a rollback, or in a nested stack.",
+]
+
+function list(items: readonly string[]): string {
+  return items.map((item) => `- ${item}`).join('\n')
+}
+
 function markdown(report: Report): string {
   const { version, ranOn, region, startedAt, seconds, checks, problems, leftovers } = report
   const disagreements = checks
@@ -106,6 +130,10 @@ function markdown(report: Report): string {
       ['check', 'assumption', 'affects'],
       checks.map(({ id, assumption, dependents }) => [id, assumption, dependents.join(', ')]),
     ),
+    '## How to read the results',
+    list(READING_NOTES),
+    '## What the run does not test',
+    list(NOT_TESTED),
   )
   return `${blocks.join('\n\n')}\n`
 }
