@@ -17,10 +17,11 @@ import { findShown } from './shown-output.js'
 const TAKEOVER_PROGRESS = /^[\d,]+ rows?\n$/
 
 /**
- * The commands that are left out run in the tutorial's test, contracts-page.int.test.ts, and cli/test/commands/replay
- * and recover. `doctor` is slow, so it runs only where a page shows its output. commands.unit.test.ts parses them all.
+ * The commands that are left out run in the tutorial's test, contracts-page.int.test.ts, and cli/test/commands/accept,
+ * replay and recover. `doctor` is slow, so it runs only where a page shows its output. commands.unit.test.ts parses them all.
  */
-const OPERATOR_COMMAND = /^npx outbox (?!local\b|contracts |replay --resume |recover |doctor --stack )/
+const OPERATOR_COMMAND =
+  /^npx outbox (?!local\b|accept |contracts |replay --resume |recover |doctor --stack )/
 
 /**
  * A stack without an outbox, a missing event, a handler's dead letter, a consumer on another bus, and a stopped aggregate.
@@ -39,7 +40,7 @@ const PAGES_WITH_OTHER_TESTS = [
 ]
 
 /** Their commands run in test/docs/procedures. */
-const PROCEDURES = /^docs\/guide\/(08|09|10|11)-/
+const PROCEDURES = /^docs\/guide\/0[78]-/
 
 const NEEDS_AWS = /^npx cdk (bootstrap|deploy|destroy)\b|^curl --aws-sigv4 /
 
