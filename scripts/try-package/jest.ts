@@ -1,7 +1,7 @@
 import { cp, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expectMistakeFound, MAIN_TEST_ARGS, plantMistake } from './planted-mistake.js'
-import { pasteCodeBlocks, TESTING_PAGE, TESTS, TUTORIAL_PAGE } from './test-runners.js'
+import { expectMistakeFound, plantMistake, SPY_REPORT } from './planted-mistake.js'
+import { APP_PAGES, pasteCodeBlocks, TESTS } from './test-runners.js'
 import {
   copyIntoApp,
   newProject,
@@ -45,6 +45,9 @@ const COMPILER_OPTIONS = {
   isolatedModules: true,
 }
 
+/** The test of the whole app. The guide's own needs vitest. */
+const APP_TEST = 'jest-app.test.ts'
+
 const projectOf = ({ folder }: Trial, transformer: string): string =>
   join(folder, transformer.replace(/\W/g, ''))
 
@@ -66,8 +69,11 @@ export function runJest({ transformer, packages }: JestTemplate): Step {
 
     const inTests = { ...trial, folder: join(cwd, 'test') }
     await mkdir(inTests.folder)
-    for (const page of [TUTORIAL_PAGE, TESTING_PAGE]) await pasteCodeBlocks(inTests, page, forJest)
-    const tests = [...TESTS.map((file) => `test/${file}`), await copyIntoApp(inTests, 'stack.test.ts')]
+    for (const page of APP_PAGES) await pasteCodeBlocks(inTests, page, forJest)
+    const tests = [
+      ...[...TESTS, APP_TEST].map((file) => `test/${file}`),
+      await copyIntoApp(inTests, 'stack.test.ts'),
+    ]
     await jest(cwd, ['--runTestsByPath', ...tests])
 
     // Changing this project's copy of the bundle saves a second synth.
@@ -75,7 +81,7 @@ export function runJest({ transformer, packages }: JestTemplate): Step {
     await plantMistake(
       assets.filter((file) => file.endsWith('index.js')).map((file) => join(cwd, 'cdk.out', file)),
     )
-    await expectMistakeFound(jest(cwd, MAIN_TEST_ARGS))
+    await expectMistakeFound(jest(cwd, [APP_TEST]), SPY_REPORT)
     return `a writer, a consumer, a stack and the whole app are tested with ${transformer}, without settings, and a planted mistake is found`
   }
 }

@@ -3,14 +3,16 @@
 import { readFile, writeFile } from 'node:fs/promises'
 import { stripVTControlCharacters } from 'node:util'
 
-/** Both Vitest and Jest take these. The test's own assertions don't look at the mailer, so only the spy can fail it. */
-export const MAIN_TEST_ARGS: readonly string[] = ['app.test.ts', '-t', 'outage']
-
 /** This text is the same in the mailer's source and in its minified bundle. */
 const THROW = /throw (?=new Error\(`The provider answered)/
 
-/** The runner's report of the spy's call. The quotes tell it apart from the line that Node prints for any warning. */
-const REPORT = /"Function .*Mailer.*api\.mail\.test[\s\S]*"code": "OUTBOX_FAILED_CALL"/
+/** Jest's report of the spy's call. The quotes tell it apart from the line that Node prints for any warning. */
+export const SPY_REPORT: RegExp = /"Function .*Mailer.*api\.mail\.test[\s\S]*"code": "OUTBOX_FAILED_CALL"/
+
+/** The error of `localCloudTest` for a warning about the mailer. */
+export function fixtureReport(code: string): RegExp {
+  return RegExp(`failOnOutboxWarnings.*\\s+- \\[${code}\\] Function .*Mailer`)
+}
 
 /** Finds the guide's mailer among these files, and takes out its `throw`. */
 export async function plantMistake(files: readonly string[]): Promise<void> {
@@ -23,9 +25,9 @@ export async function plantMistake(files: readonly string[]): Promise<void> {
 
 /**
  * @param run rejects with the test runner's output if a test fails
- * @param report what that output must contain. The default is the report of the mistake that `plantMistake` plants.
+ * @param report what that output must contain
  */
-export async function expectMistakeFound(run: Promise<unknown>, report: RegExp = REPORT): Promise<void> {
+export async function expectMistakeFound(run: Promise<unknown>, report: RegExp): Promise<void> {
   const outcome = await run.then(() => 'a passing test', String)
   if (!report.test(stripVTControlCharacters(outcome)))
     throw new Error(`Expected the test to fail with output that matches ${report}, got ${outcome}`)

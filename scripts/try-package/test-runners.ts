@@ -3,26 +3,20 @@ import { join } from 'node:path'
 import { codeBlocks } from '../../test/support/docs/pages.js'
 import { npmInstall, runCommand, type Trial, testedVersion } from './trial.js'
 
-export const TUTORIAL_PAGE = 'docs/guide/01-start.md'
+const TUTORIAL_PAGE = 'docs/guide/01-start.md'
 export const TESTING_PAGE = 'docs/guide/06-test.md'
 /** The tests of that page, which work in both vitest and Jest. */
-export const TESTS = [
-  'write-note.test.ts',
-  'previews.test.ts',
-  'reads.test.ts',
-  'order.test.ts',
-  'app.test.ts',
-]
-/** Has the tests that need a certain runner. */
-const RUNNERS_PAGE = 'docs/testing.md'
+export const TESTS = ['write-note.test.ts', 'previews.test.ts', 'reads.test.ts', 'order.test.ts']
+/** The pages that build the notes app and its tests. Each adds to the files of those before it. */
+export const APP_PAGES: readonly string[] = [TUTORIAL_PAGE, TESTING_PAGE, 'docs/testing.md']
 const ADDED_TO = /Add (?:this test|these lines) to `([\w.-]+)`:$/
 
 /** Builds the app of the tutorial, which the pages about testing build on. */
 export async function synthesiseTutorial(trial: Trial): Promise<string> {
   const { folder, repository } = trial
   await npmInstall(folder, ['esbuild', 'tsx', 'zod'].map(testedVersion))
-  // The page about testing gives the writer a timer, and the app a second consumer.
-  for (const page of [TUTORIAL_PAGE, TESTING_PAGE]) await pasteCodeBlocks(trial, page)
+  // The pages about testing give the writer a timer, and the app a second consumer.
+  for (const page of APP_PAGES) await pasteCodeBlocks(trial, page)
   await runCommand(join(repository, 'node_modules/.bin/cdk'), ['synth', '--quiet'], { cwd: folder })
   return 'the app of the tutorial synthesises'
 }
@@ -32,9 +26,8 @@ export async function runVitest(trial: Trial): Promise<string> {
   const [, vitest] = /npm install --save-dev (vitest.*)/.exec(page) ?? []
   if (vitest === undefined) throw new Error(`${TESTING_PAGE} does not say how to install vitest`)
   await npmInstall(trial.folder, vitest.split(' '))
-  await pasteCodeBlocks(trial, RUNNERS_PAGE)
   // The Jest projects in the subfolders have tests of the same names.
-  const tests = [...TESTS, 'fixture.test.ts', '--exclude', '*/**']
+  const tests = [...TESTS, 'app.test.ts', '--exclude', '*/**', '--exclude', 'jest-*']
   await runCommand('npx', ['--no-install', 'vitest', 'run', ...tests], {
     cwd: trial.folder,
   })

@@ -1,16 +1,11 @@
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
-import { cp, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { readFileSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { expect, it, onTestFinished } from 'vitest'
-import {
-  expectMistakeFound,
-  MAIN_TEST_ARGS,
-  plantMistake,
-} from '../../scripts/try-package/planted-mistake.js'
+import { expect, it } from 'vitest'
+import { expectMistakeFound, fixtureReport, plantMistake } from '../../scripts/try-package/planted-mistake.js'
 import { pasteCodeBlocks, TESTING_PAGE } from '../../scripts/try-package/test-runners.js'
 import { codeBlocks } from '../support/docs/pages.js'
+import { copyClone } from './copy-clone.js'
 import { followPage } from './follow-page.js'
 import { Terminal } from './terminal.js'
 
@@ -28,16 +23,7 @@ export const handler = createConsumer(mailing, { NoteWritten: async () => void s
 
 // The timeout is long because the tutorial packs the package and installs the CDK.
 it('the tutorial builds a working app, whose tests find two mistakes', { timeout: 600_000 }, async () => {
-  const base = await mkdtemp(join(tmpdir(), 'outbox-getting-started-'))
-  onTestFinished(() => rm(base, { recursive: true }))
-  const clone = join(base, 'clone')
-  // Work on a copy, including uncommitted files, so that the build does not replace files that other tests use.
-  const listed = execFileSync('git', ['ls-files', '-z', '--cached', '--others', '--exclude-standard'], {
-    encoding: 'utf8',
-  })
-  for (const file of listed.split('\0').filter((name) => existsSync(name))) await cp(file, join(clone, file))
-  // This link replaces `npm ci`.
-  await symlink(join(process.cwd(), 'node_modules'), join(clone, 'node_modules'))
+  const { base, clone } = await copyClone()
   await followPage('docs/guide/01-start.md', clone)
 
   const { Resources } = JSON.parse(readFileSync(join(base, 'notes/cdk.out/Notes.template.json'), 'utf8'))
@@ -52,9 +38,16 @@ it('the tutorial builds a working app, whose tests find two mistakes', { timeout
   const terminal = new Terminal(folder)
   for (const { language, code } of codeBlocks(TESTING_PAGE)) if (language === 'sh') await terminal.run(code)
   await pasteCodeBlocks({ folder, repository: clone }, TESTING_PAGE)
+  // The test's own assertions don't look at the mailer, so only a warning can fail it.
   await plantMistake([join(folder, 'mailer.ts')])
-  await expectMistakeFound(terminal.run(`npm test -- ${MAIN_TEST_ARGS.join(' ')}`))
+  await expectMistakeFound(
+    terminal.run('npm test -- app.test.ts -t outage'),
+    fixtureReport('OUTBOX_FAILED_CALL'),
+  )
 
   await writeFile(join(folder, 'mailer.ts'), FORGETFUL_MAILER)
-  await expectMistakeFound(terminal.run('npm test -- app.test.ts -t two'), /"code": "OUTBOX_UNAWAITED_CALL"/)
+  await expectMistakeFound(
+    terminal.run('npm test -- app.test.ts -t two'),
+    fixtureReport('OUTBOX_UNAWAITED_CALL'),
+  )
 })

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { App, Duration, Stack } from 'aws-cdk-lib'
@@ -7,6 +8,8 @@ import { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 import { Topic } from 'aws-cdk-lib/aws-sns'
 import { Construct } from 'constructs'
 import { TransactionalOutbox } from 'serverless-outbox/cdk'
+import { View } from '../../examples/recipes/own-construct/view.js'
+import { subscribe } from '../../examples/recipes/plain-rule/subscribe.js'
 import { handlerFunction } from '../support/cdk/consumer-stack.js'
 import { codeBlocks } from '../support/docs/pages.js'
 import { bundleQuietly } from '../support/output.js'
@@ -14,8 +17,7 @@ import { books, gifts, mail, shipping } from './guide-shop-events.js'
 
 const CONSUME = 'docs/guide/03-consume.md'
 export const FAILURES = 'docs/guide/04-failures.md'
-const COOKBOOK = 'docs/cookbook.md'
-const DEPLOYING = 'docs/deploying.md'
+const PLAIN_RULE = 'examples/recipes/plain-rule'
 
 /** Inside the repository, so that the pages' imports resolve. */
 const FOLDER = resolve('build/guide-shop')
@@ -24,8 +26,6 @@ const FOLDER = resolve('build/guide-shop')
 export async function guideShop(mailUrl: string): Promise<App> {
   await writeSources(mailUrl)
   try {
-    const { subscribe } = await import(join(FOLDER, 'subscribe.ts'))
-    const { View } = await import(join(FOLDER, 'view.ts'))
     const { grant } = await import(join(FOLDER, 'grant.ts'))
     return bundleQuietly(() => {
       const app = new App({
@@ -53,16 +53,11 @@ export async function guideShop(mailUrl: string): Promise<App> {
 
       outbox.grantReadWrite(handlerFunction(shop, 'ReadWrite'))
       outbox.grantWrite(handlerFunction(shop, 'Write'))
-      const items = new TableV2(warehouse, 'Items', {
-        partitionKey: { name: 'pk', type: AttributeType.STRING },
-        sortKey: { name: 'sk', type: AttributeType.STRING },
-        timeToLiveAttribute: 'obExpiresAt',
-      })
       for (const [name, definition] of Object.entries({ gifts, books })) {
         const scope = new Construct(warehouse, name)
         const handler = addFunction(scope, `${name}.ts`)
-        outbox.addConsumer(definition, { scope, id: 'Consumer', handler, inbox: { table: items } })
-        grant(items, handler)
+        outbox.addConsumer(definition, { scope, id: 'Consumer', handler, inbox: { table: outbox.table } })
+        grant(outbox, handler)
       }
       return app
     })
@@ -83,14 +78,12 @@ async function writeSources(mailUrl: string): Promise<void> {
   const handlerFile = (page: string, name: string): string =>
     `import { createConsumer, defineConsumer } from 'serverless-outbox'\n${definitions}${block(page, name).replace(name, 'handler')}`
   const files = {
-    'subscribe.ts': block(COOKBOOK, 'function subscribe('),
-    'revenue.ts': block(COOKBOOK, 'REVENUE'),
+    'revenue.ts': readFileSync(`${PLAIN_RULE}/revenue.ts`, 'utf8'),
     'shipping.ts': definitions + block(CONSUME, 'createConsumer(shipping'),
     'mail.ts': `${definitions}const mailUrl = '${mailUrl}'\n${block(FAILURES, 'createConsumer(mail')}`,
     'gifts.ts': handlerFile(CONSUME, 'giftHandler'),
     'books.ts': handlerFile('docs/consumers.md', 'booksHandler'),
-    'grant.ts': `export function grant(shipments, giftFunction) {${block(CONSUME, 'giftFunction')}}`,
-    'view.ts': block(DEPLOYING, 'class View'),
+    'grant.ts': `export function grant(outbox, giftFunction) {${block(CONSUME, 'giftFunction')}}`,
   }
   await mkdir(FOLDER, { recursive: true })
   for (const [name, code] of Object.entries(files)) await writeFile(join(FOLDER, name), code)

@@ -4,7 +4,7 @@ import { orderPacked } from '../../examples/recipes/compensation/definitions.js'
 import { orderCancelled, orderPaid, orderPlaced, reminderDue } from '../docs/guide-shop-events.js'
 import { sampleWith } from '../docs/stack-samples.js'
 import { type Failure, PROVIDER_URL } from './fake-provider.js'
-import { COOKBOOK, setUpGuide } from './set-up-guide.js'
+import { SCHEDULED, setUpGuide } from './set-up-guide.js'
 
 const weekend = await setUpGuide()
 const { cloud, provider } = weekend
@@ -88,13 +88,13 @@ describe('the compensation recipe', () => {
   })
 })
 
-describe("the cookbook's reminder", () => {
+describe('the reminder', () => {
   const runInWriter = (text: string, id: string): Promise<void> =>
     weekend.transact((tx) =>
-      compileFunction(sampleWith(COOKBOOK, text), ['tx', 'id', 'reminderDue'])(tx, id, reminderDue),
+      compileFunction(sampleWith(SCHEDULED, text), ['tx', 'id', 'reminderDue'])(tx, id, reminderDue),
     )
   const remind = (id: string): Promise<void> => runInWriter('reminderDue.create', id)
-  const cancel = (id: string): Promise<void> => runInWriter('tx.delete({ Key', id)
+  const cancel = (id: string): Promise<void> => runInWriter('tx.delete({ Key: {', id)
   const notices = async (prefix: string): Promise<unknown[]> =>
     (await weekend.items(`NOTICE#${prefix}`)).map(({ pk }) => String(pk).replace('NOTICE#', ''))
 
@@ -130,7 +130,7 @@ describe("the cookbook's reminder", () => {
   })
 })
 
-describe("the guide's billing, list and undo", () => {
+describe("the guide's billing and list, and the undo recipe", () => {
   const PAID_AND_CANCELLED = { invoices: 1, listed: 'paid', reserved: 0 }
 
   async function payAndCancel(aggregateId: string): Promise<void> {

@@ -1,6 +1,7 @@
 // The pages' views get events whose `order` is 'old'. A replayed event has a new ID here, which stands for a record
 // in the inbox that has expired.
 
+import { readFileSync } from 'node:fs'
 import { compileFunction } from 'node:vm'
 import { ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { transformSync } from 'esbuild'
@@ -21,9 +22,9 @@ const engine = useDynamoDbEngine()
 
 const at = (aggregateVersion: number) => ({ aggregateId: '1', aggregateVersion })
 
-/** Gives the events to the page's own handler, one at a time. `given` has the names that its block takes for granted. */
+/** Gives the events to the handler of a page or a file, one at a time. `given` has the names that it does not declare. */
 async function viewAfter(
-  page: string,
+  path: string,
   given: object,
   events: OutboxEvent[],
   replayed: OutboxEvent[] = [],
@@ -31,8 +32,10 @@ async function viewAfter(
   const { client, tableName: TableName } = await engine.table()
   vi.stubEnv(ENVIRONMENT.inboxTableName, TableName)
   stubHoldVariables(3600, 1)
-  const block = codeBlocks(page).find(({ code }) => code.includes('export const handler ='))
-  const source = `${block?.code.replace(/^import .*|^export /gm, '')}\nreturn handler`
+  const sample = path.endsWith('.ts')
+    ? readFileSync(path, 'utf8')
+    : codeBlocks(path).find(({ code }) => code.includes('export const handler ='))?.code
+  const source = `${sample?.replace(/^import .*|^export /gm, '')}\nreturn handler`
   const scope = {
     ...given,
     createConsumer: (definition: never, handlers: never) =>
@@ -79,7 +82,7 @@ it('a rebuilt view counts no points twice if its replay is repeated', async () =
 })
 
 it('a backfilled view keeps a payment if an event without a handler overtakes it and the backfill', async () => {
-  const view = await viewAfter('examples/recipes/backfill/README.md', { orderList }, [
+  const view = await viewAfter('examples/recipes/backfill/order-list.ts', { orderList }, [
     orderCancelled.create({ ...at(6), data: {} }),
     orderBackfilled.create({ ...at(4), data: { total: 20, paid: false } }),
     orderPaid.create({ ...at(5), data: {} }),

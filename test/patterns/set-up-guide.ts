@@ -1,9 +1,11 @@
-// Builds one stack from the blocks of the guide and the cookbook, and from the compensation recipe.
+// Builds one stack from the blocks of the guide and the reminder, and from two recipes. All use the outbox's table.
 
 import { Duration } from 'aws-cdk-lib'
 import { type ConsumerDefinition, defineConsumer } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 import { addCourierBooking } from '../../examples/recipes/compensation/stack.js'
+import { recipeFunction } from '../../examples/recipes/recipe-function.js'
+import { addStock } from '../../examples/recipes/undo/stack.js'
 import {
   invoiceIssued,
   orderCancelled,
@@ -13,9 +15,15 @@ import {
 } from '../docs/guide-shop-events.js'
 import { runSample, sampleWith } from '../docs/stack-samples.js'
 import { type BadWeekend, setUpBadWeekend } from './bad-weekend.js'
-import { addGuideStack, pageFunction } from './guide-stack.js'
+import {
+  addGuideStack,
+  GUIDE_SERVICE,
+  giveUpAfterMinutes,
+  overrideConsumers,
+  pageFunction,
+} from './guide-stack.js'
 
-export const COOKBOOK = 'docs/cookbook.md'
+export const SCHEDULED = 'docs/scheduled-events.md'
 const CONSUME = 'docs/guide/03-consume.md'
 const ORDER = 'docs/guide/05-order.md'
 
@@ -27,29 +35,33 @@ const CONSUMERS = [
   [CONSUME, 'labels', 'labelHandler', 'labelFunction'],
   [CONSUME, 'billing', 'billingHandler', 'billingFunction'],
   [ORDER, 'orderList', 'handler', 'listFunction'],
-  [ORDER, 'stock', 'stockHandler', 'stockFunction'],
-  [COOKBOOK, 'reminders', 'reminderHandler', 'reminderFunction'],
+  [SCHEDULED, 'reminders', 'reminderHandler', 'reminderFunction'],
 ] as const
 
 /** A function's path is its consumer's name, as in `Shop/Mail`. */
 export function setUpGuide(): Promise<BadWeekend> {
-  return setUpBadWeekend((app, providerUrl) => {
-    const { stack, outbox, table } = addGuideStack(app)
-    addCourierBooking(outbox, providerUrl)
-    for (const [page, name, exported, functionName] of CONSUMERS) {
-      const code = sampleWith(page, `const ${name} = defineConsumer`)
-      const [call] = /defineConsumer\([^)]*\)/.exec(code) ?? []
-      const definition = runSample<ConsumerDefinition>(stack, `return ${call}`, { defineConsumer, ...EVENTS })
-      runSample(stack, sampleWith(page, `addConsumer(${name},`), {
-        outbox: withShorterRetries(outbox),
-        table,
-        notices: table,
-        shipments: table,
-        [name]: definition,
-        [functionName]: pageFunction(stack, definition.name, assumedCode(providerUrl) + code, exported),
-      })
-    }
-  })
+  return setUpBadWeekend(
+    (app, providerUrl) => {
+      const { stack, outbox } = addGuideStack(app)
+      addCourierBooking(outbox, providerUrl)
+      overrideConsumers(outbox, { Stock: giveUpAfterMinutes(240) })
+      addStock(outbox, recipeFunction(stack, 'Stock', 'undo/stock.ts'))
+      for (const [page, name, exported, functionName] of CONSUMERS) {
+        const code = sampleWith(page, `const ${name} = defineConsumer`)
+        const [call] = /defineConsumer\([^)]*\)/.exec(code) ?? []
+        const definition = runSample<ConsumerDefinition>(stack, `return ${call}`, {
+          defineConsumer,
+          ...EVENTS,
+        })
+        runSample(stack, sampleWith(page, `addConsumer(${name},`), {
+          outbox: withShorterRetries(outbox),
+          [name]: definition,
+          [functionName]: pageFunction(stack, definition.name, assumedCode(providerUrl) + code, exported),
+        })
+      }
+    },
+    { ...GUIDE_SERVICE, table: 'Shop/Outbox/Table' },
+  )
 }
 
 /** Unless a page sets `retry`, an event becomes a dead letter after four hours. That saves most of a day's tries. */
@@ -57,7 +69,7 @@ function withShorterRetries(outbox: TransactionalOutbox): object {
   return {
     addConsumer: (definition: ConsumerDefinition, props: { readonly handler: never }) =>
       outbox.addConsumer(definition, { retry: { giveUpAfter: Duration.hours(4) }, ...props }),
-    grantWrite: outbox.grantWrite.bind(outbox),
+    table: outbox.table,
     grantReadWrite: outbox.grantReadWrite.bind(outbox),
   }
 }
