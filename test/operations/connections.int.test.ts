@@ -122,7 +122,7 @@ const received = (): string => cloud.logLines(cloud.physicalId('Shop/DisabledHan
 let missedId: string
 
 testSections(setup, CONNECTIONS, {
-  'Reconnect a consumer': async (step) => {
+  'Reconnect a consumer': async (step, followDoctor) => {
     const doctor = (code: number) => step('outbox doctor --stack <stack>', { code })
     await cloud.clock.advance('16m')
     const before = await doctor(0)
@@ -151,10 +151,7 @@ testSections(setup, CONNECTIONS, {
     expect(found).not.toContain('DeclaredOff')
     expect(before).toMatch(/^warning +connections .* DeclaredOff/m)
 
-    for (const { Name } of ['Shop/Disabled', 'Shop/Outbox/View'].map(ruleOf))
-      await step('aws events enable-rule --name <rule> --event-bus-name <bus>', {
-        names: { rule: Name, bus },
-      })
+    for (const name of ['Disabled', 'View']) await followDoctor(`sends events to ${name}.`)
     await cloud.clock.advance('2m')
     expect(problems(await doctor(1))).not.toContain(rule)
 

@@ -40,7 +40,7 @@ async function moveNotices(): Promise<void> {
 }
 
 testSections(setup, DEAD_LETTERS, {
-  'bus-dead-letters': async (step) => {
+  'bus-dead-letters': async (step, followDoctor) => {
     const [event] = await write('unreadable')
     const { eventId = '' } = event ?? {}
     await cloud.clock.advance('1m')
@@ -54,11 +54,7 @@ testSections(setup, DEAD_LETTERS, {
     )
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('bus-dead-letters')
-    expect(
-      await step(
-        'aws sqs receive-message --queue-url <EventBusDeadLetterQueue> --visibility-timeout 0 --message-attribute-names All',
-      ),
-    ).toContain(eventId)
+    expect(await followDoctor()).toContain(eventId)
     expect(
       await step('outbox replay --aggregate <Type/id> --event <eventId> --stack <stack> --yes', {
         names: { eventId, 'Type/id': 'Thing/unreadable' },
@@ -69,12 +65,12 @@ testSections(setup, DEAD_LETTERS, {
     expect(await firingAlarms()).not.toContain('bus-dead-letters')
   },
 
-  'dead-letters': async (step) => {
+  'dead-letters': async (step, followDoctor, check) => {
     const repaired = await writeDeadLetter('repaired')
     const unwanted = await writeDeadLetter('unwanted')
     expect(await firingAlarms()).toContain('dead-letters')
-    expect(await step('outbox list --stack <stack> --status dead')).toMatch(/Thing\/repaired .*InvalidRow\n/)
-    expect(await step('outbox show <eventId> --stack <stack>', idOf(repaired))).toMatch(
+    expect(await followDoctor(undefined, 'list')).toMatch(/Thing\/repaired .*InvalidRow\n/)
+    expect(await check('outbox show <eventId> --stack <stack>', idOf(repaired))).toMatch(
       /\nerror +InvalidRow: .*/,
     )
     await repair(repaired)
@@ -89,19 +85,19 @@ testSections(setup, DEAD_LETTERS, {
     expect(await queueLength(queues, deadLetterQueue)).toBe(0)
   },
 
-  'new-dead-letters': async (step) => {
+  'new-dead-letters': async (_step, followDoctor) => {
     const old = await writeDeadLetter('old')
     await cloud.clock.advance('5m')
     expect(await firingAlarms()).toEqual(['dead-letters'])
     const recent = await writeDeadLetter('recent')
     expect(await firingAlarms()).toEqual(['dead-letters', 'new-dead-letters'])
-    expect(await step('outbox list --stack <stack> --status dead')).toContain('Thing/recent')
+    expect(await followDoctor(undefined, 'list')).toContain('Thing/recent')
     for (const event of [old, recent]) await repair(event)
     await moveNotices()
     await cloud.clock.advance('3m')
   },
 
-  'notices-waiting': async (step) => {
+  'notices-waiting': async (step, followDoctor, check) => {
     for (const caller of [RELAY, SWEEPER])
       cloud.faults.inject({ service: 'sqs', operation: 'SendMessage', caller, kind: 'unavailable' })
     const event = await writeDeadLetter('without a notice')
@@ -110,17 +106,15 @@ testSections(setup, DEAD_LETTERS, {
     expect(await step('outbox doctor --stack <stack>', { code: 1 })).toMatch(
       /\nok +dead-letter queue (.|\n)*1 event is dead, 1 without a notice yet/,
     )
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nunsent notices +1\n/)
-    expect(
-      await step(`aws logs tail <SweeperLogs> --since 1h --filter-pattern '{ $.level = "ERROR" }'`),
-    ).toContain('A dead-letter notice could not be sent; the sweeper will retry')
+    expect(await check('outbox status --stack <stack>')).toMatch(/\nunsent notices +1\n/)
+    expect(await followDoctor()).toContain('A dead-letter notice could not be sent; the sweeper will retry')
     cloud.faults.clear()
     await cloud.clock.advance('5m')
     expect(await queueLength(queues, deadLetterQueue)).toBe(1)
     await repair(event)
   },
 
-  'redrive-errors': async (step) => {
+  'redrive-errors': async (_step, followDoctor, check) => {
     const stopCrashing = cloud.intercept(async (call, next) =>
       call.caller.name === cloud.logicalId(REDRIVE) ? killCaller(cloud, call) : next(),
     )
@@ -129,28 +123,26 @@ testSections(setup, DEAD_LETTERS, {
     await moveNotices()
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('redrive-errors')
-    await step('aws logs tail <RedriveLogs> --since 1h')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nredrive queue +[12] messages?\n/)
+    await followDoctor()
+    expect(await check('outbox status --stack <stack>')).toMatch(/\nredrive queue +[12] messages?\n/)
     await repair(event)
-    expect(await step('outbox redrive <eventId> --stack <stack>', idOf(event))).toContain('1 redriven')
+    expect(await check('outbox redrive <eventId> --stack <stack>', idOf(event))).toContain('1 redriven')
     stopCrashing()
     await cloud.clock.advance('16m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await queueLength(queues, redriveQueue)).toBe(0)
   },
 
-  'redrives-failed': async (step) => {
+  'redrives-failed': async (_step, followDoctor, check) => {
     const stop = cloud.faults.inject({ service: 'dynamodb', caller: REDRIVE, kind: 'server-error' })
     const event = await writeDeadLetter('throttled')
     await repair(event)
     await moveNotices()
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('redrives-failed')
-    expect(
-      await step(`aws logs tail <RedriveLogs> --since 1h --filter-pattern '{ $.errorCode = "*" }'`),
-    ).toContain(event.eventId)
+    expect(await followDoctor()).toContain(event.eventId)
     stop()
-    expect(await step('outbox redrive --stack <stack> --all')).toMatch(
+    expect(await check('outbox redrive --stack <stack> --all')).toMatch(
       / redriven, 0 skipped, 0 failed, 0 missing/,
     )
     await cloud.clock.advance('16m')
@@ -158,7 +150,7 @@ testSections(setup, DEAD_LETTERS, {
     expect(await queueLength(queues, redriveQueue)).toBe(0)
   },
 
-  'redrives-refused': async (step, followDoctor) => {
+  'redrives-refused': async (step, followDoctor, check) => {
     const [orphan, unwanted] = [await writeBroken('orphan'), await writeDeadLetter('unwanted orphan')]
     for (const { aggregateId, eventId } of [orphan, unwanted])
       await setup.documents.send(
@@ -173,9 +165,9 @@ testSections(setup, DEAD_LETTERS, {
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('redrives-refused')
     expect(await followDoctor()).toMatch(/A redrive message was refused\. Expected/)
-    expect(await step('outbox list --stack <stack> --status dead')).toContain('Thing/edited notice')
+    expect(await check('outbox list --stack <stack> --status dead')).toContain('Thing/edited notice')
     await repair(event)
-    await step('outbox redrive <eventId> --stack <stack>', idOf(event))
+    await check('outbox redrive <eventId> --stack <stack>', idOf(event))
     while ((await queueLength(queues, redriveQueue)) > 0) await cloud.clock.advance('2m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
     expect(await step('outbox orphans list --stack <stack>')).toContain(orphan.eventId)
@@ -186,16 +178,14 @@ testSections(setup, DEAD_LETTERS, {
     ).toContain('--detail <file>')
   },
 
-  'consumer-dead-letters': async (step) => {
+  'consumer-dead-letters': async (step, followDoctor) => {
     await setup.setConsumerFailing(true)
     await write('failing')
     const [unwanted] = await write('unhandled')
     await cloud.clock.advance('8m')
     expect(await firingAlarms()).toContain('consumer-dead-letters')
     const names = { consumer: 'Idle', eventId: unwanted?.eventId ?? '' }
-    expect(
-      await step('outbox list --stack <stack> --consumer <consumer> --status dead', { names }),
-    ).toContain('failing')
+    expect(await followDoctor(undefined, 'list')).toContain('failing')
     await setup.setConsumerFailing(false)
     await cloud.clock.advance('1m')
     await step('outbox drop <eventId> --stack <stack> --consumer <consumer>', { names })
@@ -206,7 +196,7 @@ testSections(setup, DEAD_LETTERS, {
     await expectEmptyConsumerQueues()
   },
 
-  'consumer-undelivered': async (step) => {
+  'consumer-undelivered': async (step, followDoctor) => {
     const QueueUrl = cloud.physicalId('Shop/Outbox/Idle/UndeliveredQueue')
     const attribute = (StringValue: string) => ({ DataType: 'String', StringValue })
     await queues.send(
@@ -220,11 +210,7 @@ testSections(setup, DEAD_LETTERS, {
     )
     await cloud.clock.advance('6m')
     expect(await firingAlarms()).toContain('consumer-undelivered')
-    expect(
-      await step(
-        'aws sqs receive-message --queue-url <consumer UndeliveredQueue> --visibility-timeout 0 --max-number-of-messages 10 --message-attribute-names All',
-      ),
-    ).toContain('NO_PERMISSIONS')
+    expect(await followDoctor(undefined, 'receive-message')).toContain('NO_PERMISSIONS')
     await cloud.clock.advance('1m')
     expect(
       await step('outbox recover <consumer> --stack <stack>', { names: { consumer: 'Idle' } }),

@@ -1,4 +1,5 @@
-// The sections of docs/operations.md that have commands. Each list is tested by one file, in one local cloud.
+// The sections of docs/operations.md that have commands or an alarm, and the procedures of other pages.
+// Each list is tested by one file, in one local cloud.
 
 export const NO_ALARM = 'No alarm fired'
 
@@ -54,17 +55,19 @@ export const SERVICE_PROCEDURES = ['Follow a request across services', 'Stop a l
 export const PROCEDURES = [
   'Drain after an outage',
   'Redrive many dead letters',
-  'Reconnect the stream',
   'Replace a deleted mapping',
   'Remove an outbox',
 ] as const
 
-/** These are tested with `PROCEDURES`, but are on the pages for rare repairs. */
+export const RECONNECT_STREAM = 'Reconnect the stream'
+
+/** These are tested with `PROCEDURES`, but are in restore.md, scaling.md and multi-region.md. */
 export const RARE_PROCEDURES = [
   'Restore under a new name',
   'Slow the outbox down after an outage',
   'Take over the rows of a lost Region',
+  RECONNECT_STREAM,
 ] as const
 
-/** test/docs/procedures follows these. */
+/** These are in restore.md, and test/docs/procedures follows them. */
 export const REPAIRS = ['Repair damaged items', 'Restore a deleted table'] as const

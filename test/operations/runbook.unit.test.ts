@@ -2,7 +2,7 @@ import { Key } from 'aws-cdk-lib/aws-kms'
 import { describe, expect, it } from 'vitest'
 import { CONSUMER_METRIC, LOG_KEYS, METRIC } from '../../lib/telemetry/names.js'
 import { type AlarmProperties, alarmsOf, setUpMonitoredStack } from '../support/cdk/monitored-stack.js'
-import { readRunbook } from '../support/docs/runbook.js'
+import { readOtherProcedures, readRunbook } from '../support/docs/runbook.js'
 import {
   CONNECTIONS,
   CONSUMERS,
@@ -10,6 +10,7 @@ import {
   DELIVERY,
   NO_ALARM,
   PROCEDURES,
+  RECONNECT_STREAM,
   REPAIRS,
   SERVICE_ALARMS,
   SERVICE_PROCEDURES,
@@ -18,6 +19,11 @@ import {
 } from './headings.js'
 
 const sections = readRunbook()
+const RESTORES: readonly string[] = [...REPAIRS, RECONNECT_STREAM]
+const procedures = [
+  ...sections.filter(({ chapter, heading }) => chapter === 'Procedures' && heading !== chapter),
+  ...readOtherProcedures().filter(({ heading }) => RESTORES.includes(heading)),
+]
 const template = setUpMonitoredStack(
   (stack) => ({
     archive: true,
@@ -44,12 +50,12 @@ const tested: readonly string[] = [
   ...SERVICE_ALARMS,
   ...SERVICE_PROCEDURES,
   ...PROCEDURES,
-  ...REPAIRS,
 ]
 
 it('each runbook section that has commands belongs to exactly one integration test', () => {
   const withCommands = sections.filter(({ commands }) => commands.length > 0).map(({ heading }) => heading)
-  expect(tested.toSorted()).toEqual(withCommands.toSorted())
+  expect(tested.filter((heading) => withCommands.includes(heading)).sort()).toEqual(withCommands.toSorted())
+  expect(tested.filter((heading) => !sections.some((section) => section.heading === heading))).toEqual([])
 })
 
 it('each alarm has an integration test that raises it', () => {
@@ -57,13 +63,8 @@ it('each alarm has an integration test that raises it', () => {
 })
 
 it('each procedure has the parts When, Steps, It worked when and Side effects', () => {
-  // "Restore from a backup" only helps the reader to choose a procedure.
-  const procedures = sections.filter(
-    ({ chapter, heading }) =>
-      chapter === 'Procedures' && heading !== chapter && heading !== 'Restore from a backup',
-  )
   expect(procedures.map(({ heading }) => heading).sort()).toEqual(
-    [...SERVICE_PROCEDURES, ...CONNECTIONS, ...PROCEDURES, ...REPAIRS].sort(),
+    [...SERVICE_PROCEDURES, ...CONNECTIONS, ...PROCEDURES, ...RESTORES].sort(),
   )
   for (const { heading, text } of procedures)
     expect([heading, ...[...text.matchAll(/^- \*\*(.+?):\*\* /gm)].map(([, label]) => label)]).toEqual([
@@ -76,10 +77,7 @@ it('each procedure has the parts When, Steps, It worked when and Side effects', 
 })
 
 it('each procedure says whose stack to pass', () => {
-  const silent = sections.filter(
-    ({ chapter, text }) =>
-      chapter === 'Procedures' && text.includes('<stack>') && !text.includes('`<stack>` is '),
-  )
+  const silent = procedures.filter(({ text }) => text.includes('<stack>') && !text.includes('`<stack>` is '))
   expect(silent.map(({ heading }) => heading)).toEqual([])
 })
 
@@ -94,7 +92,7 @@ describe('the runbook', () => {
       ...inlineCode.filter((code) => RESOURCE.test(code)),
       ...sections.flatMap(({ text }) => [...text.matchAll(/<([^<>\n]+)>/g)].map(([, name = '']) => name)),
     ].filter((word) => RESOURCE.test(word))
-    expect(words.length).toBeGreaterThan(40)
+    expect(words).toEqual(expect.arrayContaining(['Relay', 'KeeperSchedule', 'RelayFailureQueue']))
     const ids = Object.keys(resources)
     const isInTemplate = (word: string): boolean => {
       const [, consumer = '', name = ''] = RESOURCE.exec(word) ?? []
@@ -120,7 +118,7 @@ describe('the runbook', () => {
     const fields = sections.flatMap(({ text }) =>
       [...text.matchAll(/\{ \$\.(\w+) = /g)].map(([, key]) => key),
     )
-    expect(fields.length).toBeGreaterThan(5)
+    expect(fields).toContain('correlationId')
     // The logger adds `level` itself.
     expect(fields.filter((key) => !['level', ...LOG_KEYS].includes(key ?? ''))).toEqual([])
   })

@@ -27,7 +27,7 @@ async function writeHandedOver(text: string): Promise<OutboxEvent> {
 }
 
 testSections(setup, SWEEPS, {
-  'sweeper-errors': async (step, followDoctor) => {
+  'sweeper-errors': async (step, followDoctor, check) => {
     const stopCrashing = cloud.intercept(async (call, next) =>
       call.caller.name === cloud.logicalId(SWEEPER) ? killCaller(cloud, call) : next(),
     )
@@ -36,11 +36,11 @@ testSections(setup, SWEEPS, {
     const removed = await writeHandedOver('removed')
     await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeper-errors')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +2\n/)
+    expect(await check('outbox status --stack <stack>')).toMatch(/\nretrying +2\n/)
     await followDoctor()
     expect(await step('outbox list --stack <stack> --status retrying')).toContain('Thing/for the sweeper')
     const names = { eventId: event.eventId }
-    expect(await step('outbox show <eventId> --stack <stack>', { names })).toMatch(/\nnext +the sweeper/)
+    expect(await check('outbox show <eventId> --stack <stack>', { names })).toMatch(/\nnext +the sweeper/)
     const lastResort = { names: { eventId: removed.eventId, Type: 'Thing', id: 'removed' } }
     expect(await step('outbox show <eventId> --stack <stack> --json > event.json', lastResort)).toMatch(
       /text\W+removed/,
@@ -55,7 +55,7 @@ testSections(setup, SWEEPS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
-  'sweeps-incomplete': async (step, followDoctor) => {
+  'sweeps-incomplete': async (_step, followDoctor, check) => {
     for (const operation of ['Scan', 'Query'])
       cloud.faults.inject({ service: 'dynamodb', operation, caller: SWEEPER, kind: 'throttle' })
     const event = await writeHandedOver('not looked for')
@@ -63,7 +63,7 @@ testSections(setup, SWEEPS, {
     await cloud.clock.advance('11m')
     expect(await firingAlarms()).toContain('sweeps-incomplete')
     expect(await followDoctor()).toMatch(/"phase":"(levels|due|notices|archive)"/)
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nretrying +1\n/)
+    expect(await check('outbox status --stack <stack>')).toMatch(/\nretrying +1\n/)
     cloud.faults.clear()
     await cloud.clock.advance('5m')
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
@@ -90,7 +90,7 @@ testSections(setup, SWEEPS, {
     expect(await rowOf(event)).toMatchObject({ obStatus: 'PUBLISHED' })
   },
 
-  'archive-delay': async (step, followDoctor) => {
+  'archive-delay': async (step, followDoctor, check) => {
     cloud.faults.inject({ service: 's3', operation: 'PutObject', kind: 'error', code: 'AccessDenied' })
     const event = await writeOne('for the archive')
     await cloud.clock.advance('1m')
@@ -101,8 +101,8 @@ testSections(setup, SWEEPS, {
       /\nproblem +waiting for archive /,
     )
     expect(await followDoctor()).toContain('AccessDenied')
-    expect(await step('outbox status --stack <stack>')).toMatch(/\nwaiting for archive +[1-9]/)
-    const list = () => step('outbox archive ls --stack <stack> --since 2d')
+    expect(await check('outbox status --stack <stack>')).toMatch(/\nwaiting for archive +[1-9]/)
+    const list = () => check('outbox archive ls --stack <stack> --since 2d')
     expect(await list()).not.toContain('.ndjson.gz')
     cloud.faults.clear()
     // One sweep archives, the next reports no delay, and then the alarm's period must end.
@@ -112,15 +112,15 @@ testSections(setup, SWEEPS, {
     expect(await firingAlarms()).not.toContain('archive-delay')
   },
 
-  'table-throttles': async (step) => {
+  'table-throttles': async (_step, followDoctor) => {
     await throttledReads((reader) =>
       reader.send(new GetCommand({ TableName: tableName, Key: { pk: 'a', sk: 'b' } })),
     )
     expect(await firingAlarms()).toContain('table-throttles')
-    expect(await step('aws dynamodb describe-table --table-name <table>')).toMatch(/PAY_PER_REQUEST/)
+    expect(await followDoctor()).toMatch(/PAY_PER_REQUEST/)
   },
 
-  'index-throttles': async (step) => {
+  'index-throttles': async (_step, followDoctor) => {
     await throttledReads((reader) =>
       reader.send(
         new QueryCommand({
@@ -132,9 +132,7 @@ testSections(setup, SWEEPS, {
       ),
     )
     expect(await firingAlarms()).toContain('index-throttles')
-    expect(await step('aws dynamodb describe-table --table-name <table>')).toContain(
-      '"IndexName": "outbox-by-owner"',
-    )
+    expect(await followDoctor()).toContain('"IndexName": "outbox-by-owner"')
   },
 })
 

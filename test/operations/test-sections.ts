@@ -2,7 +2,7 @@ import { GetQueueAttributesCommand } from '@aws-sdk/client-sqs'
 import { expect, it } from 'vitest'
 import type { CliResult } from '../support/cli/run-cli.js'
 import { runCli } from '../support/cli/run-cli.js'
-import { readRunbook, readSections } from '../support/docs/runbook.js'
+import { isAlarmSection, readOtherProcedures, readRunbook } from '../support/docs/runbook.js'
 import { shellWords } from '../support/docs/shell.js'
 import { runAwsCli, type Stubs, tailLog } from './aws-cli.js'
 import type { RunbookSetup } from './set-up.js'
@@ -18,19 +18,18 @@ interface StepOptions {
 /** Fills in the placeholders of one of the section's commands, runs it, and returns its output. */
 export type Step = (command: string, options?: StepOptions) => Promise<string>
 /**
- * Runs `doctor`, and then the first `aws` command in its advice for the finding that has this text.
- * @default - the finding about the section's alarm
+ * Runs `doctor`, and then the first command in its advice that contains `words`.
+ * @param finding a part of the finding. By default, it is the one about the section's alarm.
  */
-type FollowDoctor = (finding?: string) => Promise<string>
-type Scenario = (step: Step, followDoctor: FollowDoctor) => Promise<void>
-
-/** These pages have the procedures that few teams need. */
-const APPENDIX_PAGES = ['restore.md', 'multi-region.md', 'rare-repairs.md']
+type FollowDoctor = (finding?: string, words?: string) => Promise<string>
+/** @param check runs a command that the section does not spell out, to check the state that it describes */
+type Scenario = (step: Step, followDoctor: FollowDoctor, check: Step) => Promise<void>
 
 const DOCTOR = 'outbox doctor --stack <stack>'
 
 /**
- * Adds a test for each of these sections of the runbook or a page for rare repairs. Its scenario must run every command of that section, and no other.
+ * Adds a test for each of these sections of the runbook or another page. Its scenario's steps must be exactly the
+ * commands of that section. `doctor` is always allowed, because the runbook begins with it.
  * An alarm's scenario must also raise that alarm.
  * The tests share one cloud, and a last test checks that their fixes cleared every alarm.
  */
@@ -39,14 +38,16 @@ export function testSections<Heading extends string>(
   headings: readonly Heading[],
   scenarios: Readonly<Record<Heading, Scenario>>,
 ): void {
-  const sections = [...readRunbook(), ...APPENDIX_PAGES.flatMap((name) => readSections(name))]
+  const sections = [...readRunbook(), ...readOtherProcedures()]
   for (const heading of headings)
     it(`the runbook's commands work as described: ${heading}`, async () => {
-      const { commands = [], chapter = '' } = sections.find((section) => section.heading === heading) ?? {}
+      const section = sections.find((one) => one.heading === heading)
+      if (section === undefined) throw new Error(`Expected a section "${heading}", got none`)
+      const { commands } = section
       const executed = new Set<string>()
       const linesBefore = new Map(functionsOf(setup).map((name) => [name, setup.cloud.logLines(name).length]))
       const note = (command: string): void => {
-        expect(commands, 'the section has no such command').toContain(command)
+        expect([DOCTOR, ...commands], 'the section has no such command').toContain(command)
         executed.add(command)
       }
       try {
@@ -55,10 +56,11 @@ export function testSections<Heading extends string>(
             note(command)
             return runCommand(setup, command, options, linesBefore)
           },
-          async (finding = `-${heading} is firing`) => {
+          async (finding = `-${heading} is firing`, words = 'aws ') => {
             note(DOCTOR)
-            return runCommand(setup, await readAdvice(setup, finding), {}, linesBefore)
+            return runCommand(setup, await readAdvice(setup, finding, words), {}, linesBefore)
           },
+          (command, options) => runCommand(setup, command, options, linesBefore),
         )
       } finally {
         // Faults that a failed scenario left behind must not fail the next one.
@@ -68,7 +70,7 @@ export function testSections<Heading extends string>(
         commands.filter((command) => !executed.has(command)),
         'the scenario did not run these commands of the section',
       ).toEqual([])
-      if (chapter.startsWith('Alarms of '))
+      if (isAlarmSection(section))
         expect([...setup.raisedAlarms], 'the scenario did not raise its alarm').toContain(heading)
     })
 
@@ -89,13 +91,15 @@ export function queriedFields(heading: string): Record<string, unknown> {
   return Object.fromEntries(fields.map((field) => [field, expect.anything()]))
 }
 
-async function readAdvice(setup: RunbookSetup, finding: string): Promise<string> {
+async function readAdvice(setup: RunbookSetup, finding: string, words: string): Promise<string> {
   const { out } = await runOutbox(setup, ['doctor', '--stack', 'Shop'])
   const lines = out.split('\n')
   const advice = lines.find((_, place) => lines[place - 1]?.includes(finding)) ?? ''
-  const [, command] = /(?:`|→ )(aws [^`]+)/.exec(advice) ?? []
-  if (command === undefined) throw new Error(`Expected an aws command for "${finding}", got:\n${out}`)
-  return command
+  const commands = advice.match(/(?<=`|→ )(aws|npx outbox) [^`]+/g) ?? []
+  const command = commands.find((one) => one.includes(words))
+  if (command === undefined)
+    throw new Error(`Expected a command with "${words}" for "${finding}", got:\n${out}`)
+  return command.replace(/^npx /, '')
 }
 
 function functionsOf({ cloud }: RunbookSetup): readonly string[] {

@@ -22,6 +22,16 @@ export function readRunbook(): readonly Section[] {
   return readSections('operations.md')
 }
 
+/** The sections of the other pages that have procedures for operators. */
+export function readOtherProcedures(): readonly Section[] {
+  return ['restore.md', 'multi-region.md', 'scaling.md'].flatMap((name) => readSections(name))
+}
+
+/** Whether the section is about one alarm, whose name is its heading. */
+export function isAlarmSection({ heading, chapter }: Section): boolean {
+  return chapter.startsWith('Alarms of ') && heading !== chapter
+}
+
 /** @param name a page in docs/ */
 export function readSections(name: string): readonly Section[] {
   const page = readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8')

@@ -1,4 +1,4 @@
-// The commands that show why one of the outbox's own alarms fires. Their descriptions name no log or resource.
+// The commands that show why an alarm fires, for the logs and resources that its description does not name.
 
 import { awsCommand } from '../../printed-command.js'
 import type { AwsClients } from '../../shared/aws/clients.js'
@@ -41,14 +41,45 @@ export async function suggestCauseCommands(
   outbox: OutboxResources,
   section: string,
 ): Promise<string[]> {
-  const { tableName, relayMappingId } = outbox
+  const { tableName, relayMappingId, relayFunctionName } = outbox
   if (section === 'table-throttles' || section === 'index-throttles')
-    return [`\`${awsCommand(`dynamodb describe-table --table-name ${shellWord(tableName)}`)}\``]
-  if (section === 'iterator-age' && relayMappingId !== undefined)
-    return [`\`${awsCommand(`lambda get-event-source-mapping --uuid ${shellWord(relayMappingId)}`)}\``]
+    return [quoteAws(`dynamodb describe-table --table-name ${shellWord(tableName)}`)]
+  if (section === 'iterator-age')
+    return [
+      relayMappingId && `lambda get-event-source-mapping --uuid ${shellWord(relayMappingId)}`,
+      relayFunctionName && `lambda get-function-concurrency --function-name ${shellWord(relayFunctionName)}`,
+    ].flatMap((words) => (words ? quoteAws(words) : []))
   const { of = [], filter } = LOGS[section] ?? {}
   const commands = await Promise.all(
     of.map((fn) => suggestLogCommand(clients, outbox[`${fn}FunctionName`], filter)),
   )
   return commands.filter((command) => command !== undefined)
+}
+
+/** The alarms on a queue whose messages say what went wrong. */
+const ON_FAILURE_QUEUES: readonly string[] = ['relay-failures', 'bus-dead-letters', 'consumer-undelivered']
+
+/** Leaves the messages visible, so that `outbox recover` still finds them. */
+const PEEK = '--visibility-timeout 0 --max-number-of-messages 10 --message-attribute-names All'
+
+/**
+ * Each command is in backticks.
+ *
+ * @param queueNames the queues that the alarm watches
+ * @param otherUrl the URL of any queue in the same account and Region, because an operator may not look up the others
+ */
+export function suggestQueueCommands(
+  section: string,
+  queueNames: readonly string[],
+  otherUrl: string | undefined,
+): string[] {
+  if (otherUrl === undefined || !ON_FAILURE_QUEUES.includes(section)) return []
+  const prefix = otherUrl.slice(0, otherUrl.lastIndexOf('/') + 1)
+  return queueNames.map((name) =>
+    quoteAws(`sqs receive-message --queue-url ${shellWord(prefix + name)} ${PEEK}`),
+  )
+}
+
+function quoteAws(words: string): string {
+  return `\`${awsCommand(words)}\``
 }

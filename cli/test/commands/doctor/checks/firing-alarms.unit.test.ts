@@ -94,3 +94,53 @@ it.each([
     { mend: '`aws logs tail /aws/lambda/mail --since 1h`, then follow docs/operations.md#consumer-stalled' },
   ])
 })
+
+it.each([
+  ['its description', 'L', 'L'],
+  ['its function', '/aws/lambda/<Handler>', '/aws/lambda/mail'],
+])("filters a consumer's log for the events, with the log group of %s", async (_, named, group) => {
+  const filter = `--filter-pattern '{ $.outcome = "failed" }'`
+  const failing = alarm('Mail', 'consumer-failing', '', {
+    AlarmDescription: `Trouble. Run \`npx outbox doctor --stack Shop\`. Log: \`aws logs tail ${named} --since 1h\`. To see the events, add \`${filter}\`. docs/operations.md#consumer-failing`,
+    Dimensions: [{ Name: 'QueueName', Value: 'mail-dead' }],
+  })
+  const consumer = { functionName: 'mail', deadLetterQueueUrl: 'https://sqs.example/1/mail-dead' }
+  const context = {
+    outbox: { name: 'Orders', stack: 'Shop', environment: {} },
+    options: {},
+    clients: { lambda: { send: async () => ({}) } },
+    alarms: async () => new Alarms([failing], []),
+    consumers: async () => ({ routes: [], read: [{ consumer }] }),
+  }
+  const tail = `aws logs tail ${group} --since 1h`
+  expect(await firingAlarms.run(context as never)).toMatchObject([
+    { mend: `\`${tail} ${filter}\`, then \`${tail}\`, then follow docs/operations.md#consumer-failing` },
+  ])
+})
+
+it('says how to read each undelivered queue before it recovers them, also without an outbox', async () => {
+  const undelivered = alarm('Mail', 'consumer-undelivered', 'recover Mail --stack=Mailing', {
+    Metrics: ['classic', 'custom'].map((Value) => ({
+      Id: Value,
+      MetricStat: { Period: 300, Stat: 'Maximum', Metric: { Dimensions: [{ Name: 'QueueName', Value }] } },
+    })),
+  })
+  const context = {
+    options: { stack: 'Mailing' },
+    alarms: async () => new Alarms([undelivered], []),
+    consumers: async () => ({
+      routes: [{ queueArn: 'arn:aws:sqs:r:1:mail', undeliveredArns: ['arn:aws:sqs:r:1:classic'] }],
+      read: [{ consumer: { deadLetterQueueUrl: 'https://sqs.example/1/mail-dead' } }],
+    }),
+  }
+  const [{ mend = '' } = {}] = [await firingAlarms.run(context as never)].flat()
+  expect(mend.split(', then ').slice(0, 3)).toEqual([
+    expect.stringContaining(
+      '`aws sqs receive-message --queue-url https://sqs.example/1/classic --visibility-timeout 0 ',
+    ),
+    expect.stringContaining(
+      '`aws sqs receive-message --queue-url https://sqs.example/1/custom --visibility-timeout 0 ',
+    ),
+    expect.stringContaining('`npx outbox recover Mail'),
+  ])
+})
