@@ -93,7 +93,9 @@ export async function follow(page: string, heading: string, reading: Reading = {
   const { changes = [], byHand = {}, fill = (command) => command, until = /./ } = reading
   const section = sectionOf(page, heading)
   const steps = stepsOf(section)
-  expect(commandsOf(section)).not.toEqual([])
+  expect([...commandsOf(section), ...Object.keys(byHand)]).not.toEqual([])
+  // Otherwise a reworded step would be left out silently.
+  for (const words of Object.keys(byHand)) expect(steps.join('')).toContain(words)
   const lastDeployment = steps.findLast((step) => step.includes('npx cdk deploy'))
   const remaining = [...changes]
   let printed = ''

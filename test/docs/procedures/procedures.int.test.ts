@@ -39,6 +39,7 @@ useShortPolls()
 const FAILURES = 'docs/guide/04-failures.md'
 const CHANGE = 'docs/changing.md'
 const OPERATE = 'docs/guide/08-operate.md'
+const ERASE = 'docs/personal-data.md'
 const REBUILD = 'examples/recipes/rebuild-a-view/README.md'
 const REPAIR = 'examples/recipes/repair/README.md'
 
@@ -150,7 +151,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     expect(await type('npx outbox status --stack Shop')).toMatch(/Reservations +1 waiting, 1 dead/)
     expect(await follow(DEPLOY, 'Deploy')).toMatch(/Mail has 1 dead letter/)
     const checks = (page: string, heading: string) =>
-      commandsIn(page, heading).filter((line) => line.includes('outbox'))
+      commandsIn(page, heading).filter((line) => line.includes('--stack'))
     expect(checks(CHANGE, 'Changing a deployed outbox')).toEqual(checks(DEPLOY, 'Deploy'))
     expect(checks(OPERATE, 'Checklist for production')).toEqual(checks(DEPLOY, 'Deploy'))
   })
@@ -255,13 +256,13 @@ describe('with a retry, a dead letter and reminders waiting', () => {
   it("the on-call role can erase a person's events only with the grants for that", async () => {
     const eventId = await request({ customer: '42' })
     await cloud.clock.advance('30s')
-    const [erase = ''] = commandsIn(OPERATE, "Erase a person's data")
+    const [, erase = ''] = commandsIn(ERASE, 'Personal data')
     const history = 'npx outbox history Customer/42 --stack Shop'
     expect(await attempt(erase)).toMatchObject({ code: 1, printed: expect.stringContaining('grantErase') })
     expect(await type(history)).toContain(eventId)
 
     await deploy({ mayErase: true })
-    await follow(OPERATE, "Erase a person's data")
+    await follow(ERASE, 'Personal data', { fill: (command) => (command === erase ? command : undefined) })
     expect((await attempt(history)).printed).not.toContain(eventId)
   })
 
@@ -325,7 +326,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
           moveObjects(
             step
               .replaceAll('<bucket>', bucketName)
-              .replace('<old name>', oldName)
+              .replaceAll('<old name>', oldName)
               .replace('<new name>', await outboxName()),
           ),
         'OUTBOX-DROP#': async () => copyDrops({ TableName, oldName, newName: await outboxName() }),

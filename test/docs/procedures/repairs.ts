@@ -215,19 +215,19 @@ export async function rollBackRelease(service: Service): Promise<void> {
   const deadline = written.at(-1) ?? expect.unreachable()
   await follow(RUNBOOK, 'Roll back a release', {
     byHand: {
-      'pause that consumer': async () => {
+      'each consumer that does harm': async () => {
         await type('npx outbox pause --consumer Reservations --stack Shop')
         // More orders wait than there are units left.
         await placePaidOrders(STOCK - 2)
       },
       'Deploy your previous code': () => deploy({ faulty: undefined }),
-      'Wrong items': () => service === 'Stock' && correctStock(product),
+      'Correct wrong items': () => service === 'Stock' && correctStock(product),
       'Wrong scheduled events': () => service === 'Shop' && correctDeadline(product, deadline),
-      'Resume the consumer': async () => {
+      'resume the consumers': async () => {
         await type('npx outbox resume --consumer Reservations --stack Shop')
         await cloud.clock.advance('1m')
       },
-      'Redrive its dead letters': redriveAll,
+      'Redrive the dead letters': redriveAll,
     },
   })
   await expectSoldOut(product)
