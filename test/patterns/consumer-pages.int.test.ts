@@ -47,7 +47,9 @@ const weekend = await setUpBadWeekend((app, providerUrl) => {
   table.grantReadWriteData(handler)
 
   const dayFunction = pageFunction(stack, 'Day', IMPORTS + sampleWith(SCHEDULED, 'startDay'), 'startDay')
-  runSample(stack, sampleWith(SCHEDULED, 'new Schedule'), { ...SCHEDULER, outbox, dayFunction })
+  // `sampleWith` removes only the first line of an import that has several.
+  const schedule = sampleWith(SCHEDULED, 'new Schedule(')
+  runSample(stack, schedule.slice(schedule.indexOf('new Schedule(')), { ...SCHEDULER, outbox, dayFunction })
 })
 const { cloud, provider } = weekend
 
