@@ -14,7 +14,7 @@ A command prints its result as one JSON document, and \`archive cat\` and \`loca
 - A dry run has \`dryRun: true\`. It can have fewer fields, and any counts say what would happen.
 - Fields such as \`failed\` and \`sent\` are counts, except in \`orphans\`. A command's \`missing\` lists IDs.
 - An event's \`status\` is in upper case, except in \`history\`.
-- A suggested command lacks the flags that name your outbox, such as \`--stack\` and \`--profile\`, so add them yourself.
+- A suggested command lacks the flags that name your outbox, such as \`--stack\` and \`--profile\`, so add them yourself. For the local cloud, also add \`--endpoint-url\` to an \`aws\` command, or it calls the real AWS.
 - \`local --watch\` prints \`watch\` lines, whose \`kind\` is \`synthesising\`, \`reloaded\`, \`deployed\` or \`failed\`.`
 
 export function jsonOutputPage(): string {
