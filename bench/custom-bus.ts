@@ -19,7 +19,7 @@ const LATENCY = 20
 const WARM_UP_ROUNDS = 4
 const ROUNDS = 7
 
-/** Compares a classic bus with a custom bus, using the same relay and the same batches. */
+/** Compares a classic bus with a v2 bus, using the same relay and the same batches. */
 export async function customBus(run: BenchRun): Promise<readonly Figure[]> {
   run.log('Relaying to both kinds of bus …')
   return [
@@ -106,7 +106,7 @@ function compareWithClassic(
   )
 }
 
-/** What the custom bus alone costs. A million events of one KB are one GB. */
+/** What the v2 bus alone costs. A million events of one KB are one GB. */
 function prices(): Figure[] {
   return [1, 2, 4, 16, 64].flatMap((kilobytes) =>
     [1, 2, 5].map((consumers) => ({

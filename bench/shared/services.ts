@@ -118,7 +118,7 @@ export async function startServices(options: ServicesOptions = {}): Promise<Benc
   }
 }
 
-/** S3, Lambda and the custom bus identify the operation by method and path, not by a target header. */
+/** S3, Lambda and the v2 bus identify the operation by method and path, not by a target header. */
 function operationOf({ method, url }: IncomingMessage, target: string): string {
   if (target !== '') return target.slice(target.indexOf('.') + 1)
   if (url?.endsWith('/operation/PutEvents') === true) return 'PutEvents'

@@ -10,7 +10,7 @@ import { SOURCE } from './probe/protocol.js'
 import { CONSUMERS } from './probe/service.js'
 import { addOutputs, allow, probeFunction, recordEffects } from './stack-probe.js'
 
-/** Adds what the checks of the custom event bus need. They all share one bus, because an account may have only five. */
+/** Adds what the checks of the v2 bus need. They all share one bus, because an account may have only five. */
 export function addCustomBusResources(stack: Stack): void {
   const outbox = new TransactionalOutbox(stack, 'Main', {
     source: SOURCE,

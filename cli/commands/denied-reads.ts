@@ -100,7 +100,7 @@ export async function describeDenials(
   const fixes = new Set(actions.map((action) => (action.startsWith('kms:') ? KEY_GRANT : GRANTS)))
   return {
     what: `Not everything in this app was checked, because you lack permission for ${actions.join(', ')}`,
-    fix: `deploy ${[...fixes].join(', and ')}; see docs/permissions.md`,
+    fix: `deploy ${[...fixes].join(', and ')}; see docs/reference/permissions.md`,
   }
 }
 

@@ -97,11 +97,11 @@ export interface OutboxState {
 
 export interface BusState {
   readonly name: string
-  /** A custom event bus has subscribers instead of rules. */
+  /** A v2 bus has subscribers instead of rules. */
   readonly isCustom: boolean
   /** Accepted events, including duplicates. */
   readonly accepted: number
-  /** Repeats that a custom bus dropped. */
+  /** Repeats that a v2 bus dropped. */
   readonly deduplicated: number
 }
 

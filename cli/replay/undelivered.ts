@@ -1,4 +1,4 @@
-// A subscriber on a custom bus writes a record of the events that it could not deliver. The record has no payload, only
+// A subscriber on a v2 bus writes a record of the events that it could not deliver. The record has no payload, only
 // the IDs that we set when publishing.
 // https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-retry.html
 import { isPlainObject, parseJson } from '../../lib/util/json.js'

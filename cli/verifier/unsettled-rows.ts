@@ -96,7 +96,7 @@ export class UnsettledRows {
     const { readUntil, rereadUntil } = this.#read
     if (readUntil < until)
       this.gaps.push(
-        `Events published since ${isoTime(readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, raise \`verify.memorySize\`: see docs/nightly-check.md#cost-and-size.`,
+        `Events published since ${isoTime(readUntil)}: this run's time is up, and the next one continues there. If the check does not catch up, raise \`verify.memorySize\`: see docs/verify.md#when-a-run-falls-behind.`,
       )
     if (rereadUntil < newSince)
       this.gaps.push(

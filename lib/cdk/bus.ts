@@ -14,7 +14,7 @@ import { encryptedQueue, NO_DEAD_LETTERS, QUEUE_RETENTION } from './queue.js'
 import { finalProperty } from './synth/final-values.js'
 import { validateEnvironment, type Warning } from './synth/validation.js'
 
-/** An outbox has a classic bus or a custom bus. During a migration it has both. */
+/** An outbox has a classic bus or a v2 bus. During a migration it has both. */
 export interface Buses {
   /** Reading this throws if there is no classic bus. Use `classicBus` instead. */
   readonly eventBus: IEventBus
@@ -93,12 +93,10 @@ export function outboxBus(
   return { eventBus: made, eventBusDeadLetterQueue }
 }
 
-/** `EventBus.fromEventBusArn` also accepts the ARN of a custom bus, which has no rules. */
+/** `EventBus.fromEventBusArn` also accepts the ARN of a v2 bus, which has no rules. */
 export function validateClassicBus(eventBus: IEventBus | undefined): string[] {
   return String(eventBus?.eventBusArn).includes(':event-busv2/')
-    ? [
-        'Expected `eventBus` to be a classic bus, got a custom event bus. Pass it as `customEventBus: { eventBusArn }`.',
-      ]
+    ? ['Expected `eventBus` to be a classic bus, got a v2 bus. Pass it as `customEventBus: { eventBusArn }`.']
     : []
 }
 

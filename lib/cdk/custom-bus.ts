@@ -17,7 +17,7 @@ import { TaggedResource } from './synth/tagged-resource.js'
 import { DAY_SECONDS, type PropType, seconds, validationError, type Warning } from './synth/validation.js'
 
 /**
- * Settings of a custom event bus that the outbox creates.
+ * Settings of a v2 bus that the outbox creates.
  * @experimental
  */
 export interface NewCustomEventBusProps {
@@ -30,7 +30,7 @@ export interface NewCustomEventBusProps {
 }
 
 /**
- * A custom event bus that exists, such as `outbox.customEventBus`.
+ * A v2 bus that exists, such as `outbox.customEventBus`.
  * @experimental
  */
 export interface CustomEventBusAttributes {
@@ -44,8 +44,8 @@ export interface CustomEventBusAttributes {
 }
 
 /**
- * A step of the move from a classic bus to a custom bus. In both steps, consumers listen to both buses. Events go to
- * the classic bus in `listen`, and to the custom bus in `publish`.
+ * A step of the move from a classic bus to a v2 bus. In both steps, consumers listen to both buses. Events go to
+ * the classic bus in `listen`, and to the v2 bus in `publish`.
  * @experimental
  */
 export type BusMigration = 'listen' | 'publish'
@@ -234,7 +234,7 @@ export function validateCustomBusArn(scope: IConstruct, bus: CustomEventBusAttri
   const { eventBusArn } = bus
   // A classic bus of the CDK has an `eventBusArn` too.
   if ('grantPutEventsTo' in bus || eventBusArn.includes(':event-bus/'))
-    return ['Expected `customEventBus` to be a custom event bus, got a classic one. Pass it as `eventBus`.']
+    return ['Expected `customEventBus` to be a v2 bus, got a classic one. Pass it as `eventBus`.']
   if (!Token.isUnresolved(eventBusArn) && !CUSTOM_BUS_ARN.test(eventBusArn))
     return [
       validationError(
@@ -276,7 +276,7 @@ export function customBusWarnings(
   return [
     {
       id: 'foreignBus',
-      text: `The custom event bus belongs to the account ${owner}. Every event waits until that account lets ${Stack.of(scope).account} call \`events:PutEvents\`, for example through AWS RAM.`,
+      text: `The v2 bus belongs to the account ${owner}. Every event waits until that account lets ${Stack.of(scope).account} call \`events:PutEvents\`, for example through AWS RAM.`,
     },
   ]
 }

@@ -26,7 +26,7 @@ export function validateUnaskedCheck(outbox: OperatedOutbox, role: IRole, { vpc 
   ]
   if (reasons.length === 0) return []
   return [
-    `Expected \`verify: true\` or \`verify: false\`. An hourly check finds the events that a consumer has missed, but here it needs your decision. ${reasons.join(' ')} See docs/nightly-check.md#when-synth-asks.`,
+    `Expected \`verify: true\` or \`verify: false\`. An hourly check finds the events that a consumer has missed, but here it needs your decision. ${reasons.join(' ')} See docs/verify.md#when-synth-asks.`,
   ]
 }
 

@@ -102,12 +102,12 @@ export function customBusEntry(event: OutgoingEvent): PutEventsRequestEntry {
 }
 
 /**
- * Writers reject oversized events, but a row may have been written before the move to a custom bus. Sending it could
+ * Writers reject oversized events, but a row may have been written before the move to a v2 bus. Sending it could
  * block every FIFO consumer.
  */
 function rejectOversized(event: OutgoingEvent): EntryResult | undefined {
   const bytes = entryBytes(event)
   if (bytes <= CUSTOM_BUS_MAX_EVENT_BYTES) return undefined
-  const message = `The event has ${bytes} bytes, and the limit on a custom event bus is ${CUSTOM_BUS_MAX_EVENT_BYTES}. Publish a smaller event, or send this one through a classic bus.`
+  const message = `The event has ${bytes} bytes, and the limit on a v2 bus is ${CUSTOM_BUS_MAX_EVENT_BYTES}. Publish a smaller event, or send this one through a classic bus.`
   return { kind: 'malformed', error: { code: 'EventTooLarge', message } }
 }

@@ -1,7 +1,7 @@
 // Names and IDs on EventBridge's custom event bus (API `eventbridgev2`). This file loads no AWS client.
 import { createHash } from 'node:crypto'
 
-/** A classic bus has `event-bus/NAME` in its ARN, and a custom bus has `event-busv2/NAME/ID`. */
+/** A classic bus has `event-bus/NAME` in its ARN, and a v2 bus has `event-busv2/NAME/ID`. */
 export function isCustomBusArn(eventBusArn: string): boolean {
   return eventBusArn.includes(':event-busv2/')
 }

@@ -9,7 +9,7 @@ import type { EntryResult, SendError, SendResult } from './event-destination.js'
  */
 const SIZE_REFUSAL = /\b(?:size|too large|entity too large)\b/i
 
-/** What a classic bus and a custom bus call an invalid request, including an oversized one. */
+/** What a classic bus and a v2 bus call an invalid request, including an oversized one. */
 const INVALID_REQUEST: ReadonlySet<string> = new Set(['ValidationException', 'InvalidInputException'])
 
 /**
@@ -112,7 +112,7 @@ export function classifyEntry(entry: PutEventsResultEntry | undefined): EntryRes
   return isDenial(code) ? { kind: 'denied', error } : refusal(error)
 }
 
-/** Like `classifyEntry`, for a custom bus. AWS does not list all its error codes, so this matches keywords. */
+/** Like `classifyEntry`, for a v2 bus. AWS does not list all its error codes, so this matches keywords. */
 export function classifyCustomBusEntry(entry: CustomBusResultEntry | undefined): EntryResult {
   if (!entry?.ErrorCode) return entry?.SuccessCode || entry?.EventId ? { kind: 'accepted' } : NO_ANSWER
   const error = { code: entry.ErrorCode, message: withoutQuotedValue(entry.ErrorMessage ?? '') }

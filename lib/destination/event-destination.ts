@@ -1,8 +1,8 @@
 /** An event as the destination receives it, byte for byte as it was written. */
 export interface OutgoingEvent {
-  /** A custom bus drops repeats of this ID. */
+  /** A v2 bus drops repeats of this ID. */
   readonly id: string
-  /** `TYPE#ID`. A custom bus keeps the events of one aggregate in order. */
+  /** `TYPE#ID`. A v2 bus keeps the events of one aggregate in order. */
   readonly aggregate: string
   readonly source: string
   readonly type: string

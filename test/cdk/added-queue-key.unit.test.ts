@@ -49,7 +49,7 @@ it("refuses each of EventBridge's dead-letter queues if an aspect gives it the A
   expect(found).toEqual(['error EventBusDeadLetterQueue', 'error UndeliveredQueue'])
 })
 
-it('only notes that key on a custom bus, which sends with a role', () => {
+it('only notes that key on a v2 bus, which sends with a role', () => {
   const found = findings((stack) => {
     addManagedKey(stack)
     return { customEventBus: true }

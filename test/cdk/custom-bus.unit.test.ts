@@ -133,7 +133,7 @@ describe('two outboxes on one bus', () => {
   })
 })
 
-it('functions in a VPC call the custom bus without the account in the host name', () => {
+it('functions in a VPC call the v2 bus without the account in the host name', () => {
   const synthesised = setUpOutboxStack((stack) => ({
     customEventBus: true,
     vpc: new Vpc(stack, 'Vpc'),
@@ -145,10 +145,10 @@ it('functions in a VPC call the custom bus without the account in the host name'
 const env = { account: '111122223333', region: 'eu-west-1' }
 
 it.each<[string, object, string]>([
-  ['`migration` without a custom bus', { migration: 'listen' }, '`customEventBus` together with `migration`'],
+  ['`migration` without a v2 bus', { migration: 'listen' }, '`customEventBus` together with `migration`'],
   ['an unknown step in `migration`', { customEventBus: true, migration: 'both' }, "be 'listen' or 'publish'"],
   [
-    '`eventArchive` with a custom bus',
+    '`eventArchive` with a v2 bus',
     { customEventBus: true, eventArchive: {} },
     'only a classic bus has archives',
   ],
@@ -186,7 +186,7 @@ it.each<[string, object, string]>([
   expect(messageOf(() => setUpOutboxStack(props, { env }))).toContain(message)
 })
 
-it('rejects a classic bus as a custom bus, the reverse, and both without `migration`', () => {
+it('rejects a classic bus as a v2 bus, the reverse, and both without `migration`', () => {
   expect(() => setUpOutboxStack((stack) => ({ customEventBus: new EventBus(stack, 'Bus') }))).toThrow(
     'Pass it as `eventBus`',
   )
@@ -198,7 +198,7 @@ it('rejects a classic bus as a custom bus, the reverse, and both without `migrat
   ).toThrow("start with `migration: 'listen'`")
 })
 
-it('warns about a custom bus of another account', () => {
+it('warns about a v2 bus of another account', () => {
   const { stack } = setUpOutboxStack(
     { customEventBus: { eventBusArn } },
     { env: { ...env, account: '444455556666' } },
@@ -206,7 +206,7 @@ it('warns about a custom bus of another account', () => {
   expect(warningsOf(stack)).toEqual([expect.stringContaining('foreignBus')])
 })
 
-it('does not judge in which Regions AWS offers a custom bus', () => {
+it('does not judge in which Regions AWS offers a v2 bus', () => {
   const { stack } = setUpOutboxStack({ customEventBus: true }, { env: { ...env, region: 'eu-west-2' } })
   expect(warningsOf(stack)).toEqual([])
 })

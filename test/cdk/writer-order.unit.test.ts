@@ -57,7 +57,7 @@ describe('a writer waits for', () => {
     expect(waits(stack)).toEqual(['AuditFn', 'MailFn', ...routeOf('Audit'), ...routeOf('Mail')])
   })
 
-  it('a subscriber and a rule, while the outbox moves to a custom bus', () => {
+  it('a subscriber and a rule, while the outbox moves to a v2 bus', () => {
     const { stack, consume } = setUp({ customEventBus: true, migration: 'listen' })
     consume('Mail')
     expect(waits(stack)).toEqual(['MailFn', ...routeOf('Mail'), 'Outbox/Mail/Subscriber'])

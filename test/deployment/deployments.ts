@@ -25,8 +25,8 @@ export const DEPLOYMENTS: Readonly<Record<string, () => Stack>> = {
   'an imported table and bus': importedTableAndBus,
   'no sort key': noSortKey,
   'several outboxes': severalOutboxes,
-  'a custom bus': customBus,
-  'a migration to an imported custom bus': migration,
+  'a v2 bus': customBus,
+  'a migration to an imported v2 bus': migration,
   'the example': example,
 }
 

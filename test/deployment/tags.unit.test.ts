@@ -58,7 +58,7 @@ it('Tags.of(app) reaches every resource that CloudFormation can tag', () => {
   expect(taggable.filter(({ tags }) => !tags.includes(JSON.stringify(TAG)))).toEqual([])
 })
 
-it('the custom bus and its subscribers have no tags unless the app sets them', () => {
+it('the v2 bus and its subscribers have no tags unless the app sets them', () => {
   const tagged = resources((app) =>
     Tags.of(app).add(TAG.Key, TAG.Value, { includeResourceTypes: ['AWS::SQS::Queue'] }),
   ).filter(([, { Type, Properties }]) => Type.startsWith('AWS::EventsV2::') && 'Tags' in Properties)

@@ -87,7 +87,7 @@ describe('classifyCallError', () => {
   it.each([
     ['Total size of the entries in the request is over the limit.', 'too-large'],
     ['DeduplicationId is too long', 'refused'],
-  ])("reads a custom bus's InvalidInputException `%s` as %s", (message, kind) => {
+  ])("reads a v2 bus's InvalidInputException `%s` as %s", (message, kind) => {
     expect(classifyCallError(awsError('InvalidInputException', 400, message))).toMatchObject({ kind })
   })
 

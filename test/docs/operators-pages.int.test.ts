@@ -173,7 +173,7 @@ describe('the JSON fields in docs/reference/json-output.md', () => {
     expectListedFields(name, JSON.parse(stdout))
   })
 
-  // A real run would need a custom bus and a second deployment. The compiler checks that these results are whole.
+  // A real run would need a v2 bus and a second deployment. The compiler checks that these results are whole.
   it('are those of `recover`', () => {
     const recovered = { sent: 1, deleted: 1, kept: 0, failures: [], complete: true }
     expectListedFields('recover', RECOVER_PRINTER.result(recovered, { name: 'Mail' } as RecoverPlan).json)

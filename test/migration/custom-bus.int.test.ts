@@ -11,7 +11,7 @@ function expectEachEventOnce(app: MigratingApp, when: string): void {
   }
 }
 
-it('moves to the custom bus and back under load, and delivers every event once', async () => {
+it('moves to the v2 bus and back under load, and delivers every event once', async () => {
   const app = await MigratingApp.start(assemblies, 'classic')
   const { cloud } = app
   const { outputs } = cloud
@@ -45,7 +45,7 @@ it('delivers every event once when the switch fails and is rolled back', async (
       phase === 'apply' &&
       app.cloud.events().some(({ deduplicationId }) => app.written.includes(String(deduplicationId)))
     )
-      throw new Error('Cancelled after the first event on the custom bus')
+      throw new Error('Cancelled after the first event on the v2 bus')
   })
   await expect(deployment).rejects.toThrow('Stack Shop was rolled back')
   await app.cloud.clock.advance('1m')

@@ -24,7 +24,7 @@ export const CONSTRUCT_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/cdk/relay.unit.test.ts',
   },
   {
-    without: 'strictOrder by default on a custom bus',
+    without: 'strictOrder by default on a v2 bus',
     file: 'lib/cdk/transactional-outbox-props.ts',
     text: 'publishesToCustomBus(props) && relay.parallelizationFactor === 1',
     instead: 'false',

@@ -59,7 +59,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/destination/custom-bus-destination.unit.test.ts',
   },
   {
-    without: 'the size limit of a custom bus',
+    without: 'the size limit of a v2 bus',
     file: 'lib/destination/custom-bus-destination.ts',
     text: 'bytes <= CUSTOM_BUS_MAX_EVENT_BYTES',
     instead: 'bytes > 0',
@@ -171,7 +171,7 @@ export const DELIVERY_MUTANTS: readonly Mutant[] = [
     killedBy: 'test/store/outbox-store.unit.test.ts',
   },
   {
-    without: 'sending the detail unchanged to a custom bus',
+    without: 'sending the detail unchanged to a v2 bus',
     file: 'lib/destination/custom-bus-destination.ts',
     text: 'Detail: event.detail',
     instead: 'Detail: JSON.stringify(JSON.parse(event.detail))',

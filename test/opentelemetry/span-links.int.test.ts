@@ -24,7 +24,7 @@ await writeFile(join(folder, 'index.mjs'), code)
 
 it.each([
   ['a classic bus', {}],
-  ['a custom bus', { customEventBus: true }],
+  ['a v2 bus', { customEventBus: true }],
 ] as const)('on %s, a retry, a redrive and a replay all link to the request', async (_, bus) => {
   const { cloud, outbox } = await setUpOutboxCloud(
     () => ({ ...bus, sweeper: { interval: Duration.hours(1) }, monitoring: false }),

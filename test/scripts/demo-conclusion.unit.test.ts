@@ -41,6 +41,6 @@ it.each([
   expect(concludeWith(change)).toBe(`The demo FAILED.\n  Expected ${problem}.`)
 })
 
-it('the demo fails if a custom bus delivers a duplicate', () => {
+it('the demo fails if a v2 bus delivers a duplicate', () => {
   expect(concludeWith({}, 'custom')).toContain('duplicates to be 0, got 3')
 })

@@ -16,7 +16,7 @@ import { invokeScheduled } from './schedules.js'
 
 const CONSUMER = 'Verified'
 const INBOX = `${CONSUMER}Inbox`
-const DEPENDENTS = ['lib/cdk/grants/verifiers.ts', 'docs/nightly-check.md']
+const DEPENDENTS = ['lib/cdk/grants/verifiers.ts', 'docs/verify.md#the-hourly-check']
 const SAVED = 'has the missing event'
 /** Throttling can delay the run's start, and the run then waits for the missing event. */
 const RUN_TIME: Patience = { within: 360 }

@@ -115,7 +115,7 @@ export interface CallResult {
   readonly message: string
   /** Whether the call failed as a whole. */
   readonly threw: boolean
-  /** The success code that a custom event bus returned for the first entry. */
+  /** The success code that a v2 bus returned for the first entry. */
   readonly successCode?: string
 }
 

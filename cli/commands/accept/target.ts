@@ -126,12 +126,12 @@ export interface Obstacle {
   readonly isProblem: boolean
 }
 
-/** The Regions that had the custom event bus at its launch. In these, an unknown host means a network problem. */
+/** The Regions that had the v2 bus at its launch. In these, an unknown host means a network problem. */
 const LAUNCH_REGION =
   /^(us-(east-[12]|west-2)|eu-(west-1|central-1|north-1|south-2)|ap-(northeast-1|southeast-[1257]|south-1|east-1))$/
 
 /**
- * Returns why the custom event bus cannot be used, or undefined if it can. It calls the service, because a list of
+ * Returns why the v2 bus cannot be used, or undefined if it can. It calls the service, because a list of
  * Regions would become outdated.
  */
 export async function customBusObstacle({ settings, region }: Target): Promise<Obstacle | undefined> {
@@ -141,8 +141,8 @@ export async function customBusObstacle({ settings, region }: Target): Promise<O
     return undefined
   } catch (error) {
     return /ENOTFOUND|UnknownOperation/.test(String(error)) && !LAUNCH_REGION.test(region)
-      ? { reason: `The custom event bus is not available in ${region}. ${error}`, isProblem: false }
-      : { reason: `The custom event bus cannot be used. ${describeError(error)}`, isProblem: true }
+      ? { reason: `The v2 bus is not available in ${region}. ${error}`, isProblem: false }
+      : { reason: `The v2 bus cannot be used. ${describeError(error)}`, isProblem: true }
   }
 }
 

@@ -135,7 +135,7 @@ export class LostEvents {
     const subscribers = onBus.filter(({ targetArn }) => targetArn === subscription.queueArn)
     if (await mayBeQueued({ ...this.#deployment, clock }, { consumer, subscription, subscribers }, event))
       throw new CliError(
-        `it may still be queued, and ${consumer.name} would then run it. Drop it once it is a dead letter, or is certainly lost: see docs/verify.md#drop-what-is-missing`,
+        `it may still be queued, and ${consumer.name} would then run it. Drop it once it is a dead letter, or is certainly lost: see docs/verify.md#resend-or-drop`,
       )
   }
 

@@ -28,7 +28,7 @@ export const RECOVER_PRINTER: Printer<RecoverPlan, Recovered> = {
       warnings: complete
         ? []
         : [
-            'Not everything was recovered. The rest is still in the undelivered queue: see docs/leftovers.md#undelivered-events',
+            'Not everything was recovered. The rest is still in the undelivered queue: see docs/changing.md#undelivered-events',
           ],
       isFailed: !complete,
     }

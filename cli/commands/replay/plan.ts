@@ -68,7 +68,7 @@ export async function planOf({
   if (from === 'event-bridge') {
     if (isCustomBusArn(eventBusArn))
       throw new CliError(
-        '--from event-bridge needs a classic bus, because a custom event bus has no archives. Leave out --from to replay from the table or from S3',
+        '--from event-bridge needs a classic bus, because a v2 bus has no archives. Leave out --from to replay from the table or from S3',
       )
     const { name } = await eventBridgeArchive(clients.events, eventBusArn, options.archive)
     return { ...common, archive: name }

@@ -8,7 +8,7 @@ import { describeFailure } from './checked-consumers.js'
 import type { VerifyContext } from './options.js'
 
 const RISK =
-  'This runs the events that it took again, even after a refund. Drop those first: see docs/verify.md#a-function-that-reads-the-dead-letters'
+  'This runs the events that it took again, even after a refund. Drop those first: see docs/verify.md#resend-or-drop'
 
 /** A disabled mapping counts too, because it may have taken events before. Never throws. */
 export async function warnOfDeadLetterReaders(

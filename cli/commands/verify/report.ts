@@ -57,7 +57,7 @@ export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
 }
 
 const HOW_THE_ALARM_ENDS: string =
-  'If the `events-missing` alarm is on, it ends when a run of the check finds nothing missing. To start one now, see docs/nightly-check.md#start-a-run-by-hand'
+  'If the `events-missing` alarm is on, it ends when a run of the check finds nothing missing. To start one now, see docs/verify.md#start-a-run-by-hand'
 
 /** The command names its range, so that it finds the same events when someone pastes it from a log. */
 function resendLines({ since, until, consumers }: Verification): string[] {

@@ -70,7 +70,7 @@ export class WatchedBus {
     journeys.add(eventId, cloud.clock.now(), 'Sent again, and the bus dropped the repeat')
   }
 
-  /** Undefined unless it is an outbox's event on this bus. A classic and a custom bus may share a name. */
+  /** Undefined unless it is an outbox's event on this bus. A classic and a v2 bus may share a name. */
   #eventIdOf(event: BusEvent): string | undefined {
     const { busName, eventGroupId } = event
     const isHere = busName === busNameOf(this.arn) && this.#isCustom === (eventGroupId !== undefined)

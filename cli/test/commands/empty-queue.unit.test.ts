@@ -142,7 +142,7 @@ it.each<[Queue, number]>([
   [{ visible: 1, emptyPolls: 1 }, 1],
   [{ hidden: 2 }, 2],
   [{ stale: 2 }, 0],
-])('`recover` of %j on a custom bus keeps %i', async (queue, kept) => {
+])('`recover` of %j on a v2 bus keeps %i', async (queue, kept) => {
   const run = { clients: setUp(queue).clients, outbox, options: {} }
   const eventBusArn = 'arn:aws:events:us-east-1:1:event-busv2/shop/1'
   const subscription = {

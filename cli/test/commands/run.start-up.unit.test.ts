@@ -49,7 +49,7 @@ it('loads neither S3, the compilers nor the local cloud for status', () => {
   expect(files.filter((file) => /^(local|lib\/sweeper|cli\/(replay|contracts))\//.test(file))).toEqual([])
 })
 
-it("loads the custom event bus's client only for an outbox that has one", () => {
+it("loads the v2 bus's client only for an outbox that has one", () => {
   const commands = ['status', 'doctor', 'orphans', 'replay'].map((name) => `cli/commands/${name}/${name}.ts`)
   expect(loadedWith(...commands).packages).not.toContain('@aws-sdk/client-eventbridgev2')
 })

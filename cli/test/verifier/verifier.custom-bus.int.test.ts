@@ -1,4 +1,4 @@
-// The scheduled check on a custom bus, without an archive, on a table without a sort key.
+// The scheduled check on a v2 bus, without an archive, on a table without a sort key.
 
 import { PutObjectCommand, S3Client } from '@aws-sdk/client-s3'
 import { PurgeQueueCommand, ReceiveMessageCommand, SQSClient } from '@aws-sdk/client-sqs'

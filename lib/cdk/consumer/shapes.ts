@@ -64,7 +64,7 @@ export function plainEventWarnings({ rule }: OwnRule, settings: RuleOptions): Wa
       allEventsOf !== undefined,
       `${waits(settings.order) ? '`order`' : '`allEventsOf`'} finds no aggregate type in it`,
     ],
-    // On a custom bus, a bare event from an outbox has a message group.
+    // On a v2 bus, a bare event from an outbox has a message group.
     [
       fifo && event.shape !== 'bare',
       '`fifo` finds no message group for it, so it goes to the undelivered queue',

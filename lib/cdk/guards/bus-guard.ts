@@ -40,7 +40,7 @@ export function guardBus(scope: Construct, { eventBus, sources, publishers }: Gu
 const guardedOnCustomBus = new WeakSet<Construct>()
 
 /**
- * Does what `guardBus` does, for a custom bus. An event that another bus forwards keeps its source, but is authorised
+ * Does what `guardBus` does, for a v2 bus. An event that another bus forwards keeps its source, but is authorised
  * as `PutRawEvents`.
  * https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-custom-bus-access-actions.html
  *
@@ -54,12 +54,12 @@ export function guardCustomBus(
     // An error would force the user to unguard the classic bus, which is still in use.
     if (scope.migration !== undefined) {
       const text =
-        '`guardEventBus()` guards only the classic bus, because the policy of the custom bus belongs to its owner. Add the statement from docs/custom-event-bus.md#security to that policy.'
+        '`guardEventBus()` guards only the classic bus, because the policy of the v2 bus belongs to its owner. Add the statement from docs/custom-event-bus.md#security to that policy.'
       addWarnings(scope, [{ id: 'unguardedCustomBus', text }])
       return
     }
     throw invalidConfiguration(scope, [
-      "Expected `customEventBus` to be created by an outbox of this stack, so that it can be guarded. A custom bus has one policy, and writing it here would replace its owner's. Leave `guardEventBus()` out, and add the statement from docs/custom-event-bus.md#security to that policy.",
+      "Expected `customEventBus` to be created by an outbox of this stack, so that it can be guarded. A v2 bus has one policy, and writing it here would replace its owner's. Leave `guardEventBus()` out, and add the statement from docs/custom-event-bus.md#security to that policy.",
     ])
   }
   if (guardedOnCustomBus.has(scope)) return

@@ -54,12 +54,12 @@ export abstract class OutboxMetrics extends Construct {
     return this.metric(METRIC.retried, props)
   }
 
-  /** Repeated events that a custom event bus dropped. @default - the sum, over 5 minutes */
+  /** Repeated events that a v2 bus dropped. @default - the sum, over 5 minutes */
   metricDeduplicated(props?: MetricOptions): Metric {
     return this.metric(METRIC.deduplicated, props)
   }
 
-  /** The sweeper's heartbeats that a custom event bus accepted. @default - the sum, over 5 minutes */
+  /** The sweeper's heartbeats that a v2 bus accepted. @default - the sum, over 5 minutes */
   metricHeartbeats(props?: MetricOptions): Metric {
     return this.metric(METRIC.heartbeats, props)
   }

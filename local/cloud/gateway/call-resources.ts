@@ -57,7 +57,7 @@ function add(name: unknown, names: Set<string>): void {
 }
 
 /**
- * Extracts the name from an ARN or a queue URL. For a custom bus or a subscriber, it extracts the ID. Any other text is
+ * Extracts the name from an ARN or a queue URL. For a v2 bus or a subscriber, it extracts the ID. Any other text is
  * returned unchanged.
  */
 export function resourceName(arnOrUrlOrName: string): string {

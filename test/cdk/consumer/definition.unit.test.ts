@@ -116,7 +116,7 @@ it.each<[string, ConsumerDefinition, pattern: object, inbox: string | undefined,
 describe('`addConsumer`', () => {
   it.each<readonly [string, TransactionalOutboxProps, UntypedProps]>([
     ['a classic bus', {}, {}],
-    ['a custom bus', { customEventBus: {} }, { startFrom: 'earliest' }],
+    ['a v2 bus', { customEventBus: {} }, { startFrom: 'earliest' }],
   ])('gives no warning on %s, here and in another stack', (_, outboxProps, shared) => {
     const { stack, outbox } = setUpOutboxStack((stack) => ({
       ...outboxProps,
@@ -292,7 +292,7 @@ describe("the checks see a definition's events, and speak of its settings", () =
     expect(warnings).toEqual([expect.stringMatching(/`OrderSent`.*the rule of an ordered consumer/)])
   })
 
-  it("`fromHere` cannot start at a custom bus's earliest event", () => {
+  it("`fromHere` cannot start at a v2 bus's earliest event", () => {
     const { stack, outbox } = setUpOutboxStack({ customEventBus: {} })
     const fromHere = defineConsumer('Ledger', { events, effects: 'transaction', order: 'fromHere' })
     outbox.addConsumer(fromHere, { handler: handlerFunction(stack), startFrom: 'earliest' })

@@ -81,7 +81,7 @@ describe('a consumer with an existing queue', () => {
     expect(warningsOf(other)).toEqual([])
   })
 
-  it('is subscribed to a custom event bus', () => {
+  it('is subscribed to a v2 bus', () => {
     const customEventBus = {
       eventBusArn: 'arn:aws:events:eu-west-1:111122223333:event-busv2/shop/abcdefghijklmnopqrstuvwxy',
     }

@@ -119,7 +119,7 @@ it.each<[string, string, UntypedProps]>([
   ],
   ['an unknown `startFrom`', "be 'latest' or 'earliest'", { startFrom: 'yesterday' }],
   ['`customEventBus: true`', '`{ eventBusArn }`', { customEventBus: true }],
-  ['a custom bus without `source`', '`customEventBus` and `source`', { source: undefined }],
+  ['a v2 bus without `source`', '`customEventBus` and `source`', { source: undefined }],
 ])('rejects %s', (_, message, props) => {
   expect(() => consumer(props)).toThrow(message)
 })

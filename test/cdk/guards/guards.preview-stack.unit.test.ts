@@ -10,7 +10,7 @@ import { orderPaid } from '../../support/events.js'
 const ACCOUNT = '111122223333'
 const CLEANER = 'CustomS3AutoDeleteObjectsCustomResourceProviderRole'
 
-/** The steps of docs/pipelines.md#preview-stacks. */
+/** The steps of docs/deploying.md#preview-stacks. */
 const { stack, outbox, template: synthesise } = setUpOutboxStack({ archive: true })
 outbox.addConsumer(defineConsumer('Mail', { events: [orderPaid], effects: 'repeatable' }), {
   handler: handlerFunction(stack),

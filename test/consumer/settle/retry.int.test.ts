@@ -31,7 +31,7 @@ const REJECTED = {
 
 it.each([
   ['a classic bus', false, ['Standard', 'Fifo']],
-  ['a custom bus', true, ['Standard', 'Fifo', 'Holding']],
+  ['a v2 bus', true, ['Standard', 'Fifo', 'Holding']],
 ] as const)(
   'on %s, a table that is down for an hour causes no dead letter, but a PermanentError does',
   async (_, customEventBus, kinds) => {

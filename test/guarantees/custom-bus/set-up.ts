@@ -16,7 +16,7 @@ interface CustomBusSetup extends OutboxCloudSetup {
 }
 
 /**
- * Starts an outbox on a custom bus, with a FIFO consumer as well as the ledger's queue. Tests invoke each sweep.
+ * Starts an outbox on a v2 bus, with a FIFO consumer as well as the ledger's queue. Tests invoke each sweep.
  *
  * @param relayVariables replace the relay's own, for settings that synth would refuse
  */

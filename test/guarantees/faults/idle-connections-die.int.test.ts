@@ -56,7 +56,7 @@ async function statuses(setup: OutboxCloudSetup): Promise<unknown[]> {
 }
 
 describe.each([
-  ['an ordinary bus', false],
+  ['a classic bus', false],
   ['a v2 bus', true],
 ])('while idle connections die, the sweeper of %s', (_, customEventBus) => {
   it('sends and archives in every sweep, without an error or an alarm', async () => {

@@ -1,4 +1,4 @@
-// The outbox on a custom event bus, from a commit to a consumer. The other files here experiment with the bus alone.
+// The outbox on a v2 bus, from a commit to a consumer. The other files here experiment with the bus alone.
 
 import { customBusEntry } from '../../../../lib/destination/custom-bus-destination.js'
 import { CUSTOM_BUS_MAX_EVENT_BYTES } from '../../../../lib/limits.js'

@@ -89,7 +89,7 @@ export const busPolicy: Check = {
   },
 }
 
-/** A custom bus has one policy for all guards, so the stack does not show which of them to expect. */
+/** A v2 bus has one policy for all guards, so the stack does not show which of them to expect. */
 export const customBusPolicy: Check = {
   name: 'custom bus policy',
   run: async ({ clients, outbox, stack: listStack }) => {

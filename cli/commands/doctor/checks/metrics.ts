@@ -14,7 +14,7 @@ const LONGEST_DELAY = 15
 const UNCOUNTED = { cause: 'the sweeper cannot count its rows', fix: 'docs/operations.md#sweeps-incomplete' }
 const IGNORED = {
   cause: 'CloudWatch gets no metrics from its log',
-  fix: "check the functions' log class and log level, and the account's METRIC_EXTRACTION_POLICY; docs/deploying.md#log-classes",
+  fix: "check the functions' log class and log level, and the account's METRIC_EXTRACTION_POLICY; docs/deploying.md#log-levels-and-classes",
 }
 
 /** Reports nothing while the metrics arrive, or if no sweep has succeeded. `sweeps` reports a sweeper that does not run. */

@@ -73,7 +73,7 @@ function movedToOtherAccount({ rule, targetArn }: Route, foreign: readonly Subsc
   return (
     subscriber &&
     unknown(
-      `Rule ${rule} sends to the account ${account}, which has the subscriber ${subscriber.name} on the custom bus`,
+      `Rule ${rule} sends to the account ${account}, which has the subscriber ${subscriber.name} on the v2 bus`,
       'ask that account whether its subscribers cover everything that the rule sends',
     )
   )
@@ -91,7 +91,7 @@ function leftBehind({ rule, targetArn, sources }: Route, migration: string, isFo
     )
   const when = migration === 'listen' ? " once you deploy `migration: 'publish'`" : ' any more'
   const what = `Rule ${rule} gets no events from this outbox${when}`
-  const fix = `if ${targetArn} needs them, subscribe it to the custom bus`
+  const fix = `if ${targetArn} needs them, subscribe it to the v2 bus`
   // A pattern without a list of sources may be meant for other publishers on a shared bus.
   return sources === undefined ? unknown(what, fix) : problem(what, fix)
 }

@@ -52,7 +52,7 @@ export const mappingSource: Check = {
       current === undefined
         ? 'switch the stream on first'
         : `set tableStreamArn: '${current}' on the outbox, and deploy`
-    return problem(what, `${step}; see docs/operations.md#reconnect-the-stream`)
+    return problem(what, `${step}; see docs/restore.md#reconnect-the-stream`)
   },
 }
 

@@ -1,4 +1,4 @@
-// Checks that events get from a custom bus to its consumers. These checks report nothing if there is no custom bus.
+// Checks that events get from a v2 bus to its consumers. These checks report nothing if there is no custom bus.
 
 import { ignoreDenials } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'

@@ -25,13 +25,13 @@ export const tableExists: Check = {
         ? ok(`${tableName} is ${TableStatus}`)
         : problem(
             `${tableName} is ${TableStatus}`,
-            'wait until it is ACTIVE, or see docs/operations.md#restore-from-a-backup',
+            'wait until it is ACTIVE, or see docs/restore.md#restore-from-a-backup',
           )
     } catch (error) {
       if (!isNotFound(error)) throw error
       return problem(
         `There is no table ${tableName}`,
-        `check --table and --region; if the table was deleted, restore its last backup, ${tableName}$DeletedTableBackup, under its old name; see docs/operations.md#restore-a-deleted-table`,
+        `check --table and --region; if the table was deleted, restore its last backup, ${tableName}$DeletedTableBackup, under its old name; see docs/restore.md#restore-a-deleted-table`,
       )
     }
   },
@@ -71,7 +71,7 @@ export const tableTtl: Check = {
     if (status !== 'ENABLED' && status !== 'ENABLING')
       return problem(
         `It is ${status}: published events never expire`,
-        `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table`,
+        `timeToLiveAttribute: '${proposed}' on the table, and ttlAttribute: '${proposed}' on the outbox. ${ttlCaution(proposed)}. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/restore.md#restore-a-deleted-table`,
       )
     // With only `--table`, nothing says which name the outbox writes.
     const isKnown = Boolean(environment[ENVIRONMENT.ttlAttribute])
@@ -106,7 +106,7 @@ export const tableStream: Check = {
     if (stream?.StreamEnabled !== true)
       return problem(
         'The table has no stream: the relay gets nothing',
-        'dynamoStream: StreamViewType.NEW_IMAGE on the table; if someone switched it off, see docs/operations.md#reconnect-the-stream',
+        'dynamoStream: StreamViewType.NEW_IMAGE on the table; if someone switched it off, see docs/restore.md#reconnect-the-stream',
       )
     return NEW_IMAGES.has(stream.StreamViewType)
       ? ok(`with ${stream.StreamViewType}`)

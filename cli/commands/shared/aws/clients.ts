@@ -50,7 +50,7 @@ export interface AwsClients extends Disposable {
   readonly dynamodb: DynamoDBClient
   readonly documents: DynamoDBDocumentClient
   readonly events: EventBridgeClient
-  /** Loads the client of the custom event bus. Each call creates a new one, which `close` destroys. */
+  /** Loads the client of the v2 bus. Each call creates a new one, which `close` destroys. */
   readonly customBus: (overrides?: { readonly maxAttempts: number }) => Promise<CustomBusApi>
   readonly lambda: LambdaClient
   readonly scheduler: SchedulerClient

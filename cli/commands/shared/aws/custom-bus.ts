@@ -1,4 +1,4 @@
-// The CLI's calls to a custom event bus. Only `clients.customBus()` loads this file, so that an outbox on a classic bus
+// The CLI's calls to a v2 bus. Only `clients.customBus()` loads this file, so that an outbox on a classic bus
 // does not wait for one more SDK client.
 
 import {

@@ -23,7 +23,7 @@ export interface QueueContext {
 export interface SubscribedConsumer {
   readonly subscription: Subscription
   readonly consumer: Consumer
-  /** The subscribers that fill the consumer's queue from a custom bus. */
+  /** The subscribers that fill the consumer's queue from a v2 bus. */
   readonly subscribers: readonly Subscriber[]
 }
 
@@ -33,7 +33,7 @@ export interface Backlog {
   readonly queued: number
   /** Messages that EventBridge could not deliver, and put into a dead-letter queue of its own. */
   readonly undelivered: number
-  /** Whether a custom bus still has events for the consumer. The bus does not say how many. */
+  /** Whether a v2 bus still has events for the consumer. The bus does not say how many. */
   readonly isOnBus: boolean
   readonly isPaused?: boolean
 }

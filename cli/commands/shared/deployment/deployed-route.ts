@@ -15,7 +15,7 @@ export const SUBSCRIBER = 'AWS::EventsV2::Subscriber'
 export interface DeployedRoute {
   /** Absent for the app's own rule or subscriber. */
   readonly consumer?: string
-  /** A classic bus's name, or a custom bus's ARN. */
+  /** A classic bus's name, or a v2 bus's ARN. */
   readonly bus: string
   readonly isOn: boolean
   readonly pattern: unknown

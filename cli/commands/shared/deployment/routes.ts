@@ -1,5 +1,5 @@
 // Finds consumers through the bus, whatever their stack. A route is what sends a consumer its events: a rule on a classic
-// bus, or a subscriber on a custom bus. Its description names the consumer, in the same words in every release.
+// bus, or a subscriber on a v2 bus. Its description names the consumer, in the same words in every release.
 
 import { CONSUMER_TARGET_ID, consumerIn } from '../../../../lib/deployed-names.js'
 import { parseSources } from '../../../../lib/environment.js'

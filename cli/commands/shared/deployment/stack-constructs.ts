@@ -26,7 +26,7 @@ export interface ConsumerConstruct {
   readonly undeliveredQueueNames: readonly string[]
   /** Only if the rule is on the outbox's classic bus. */
   readonly ruleName?: string
-  /** Only if the outbox has a custom bus. The ARN does not show the subscriber's bus. */
+  /** Only if the outbox has a v2 bus. The ARN does not show the subscriber's bus. */
   readonly subscriberArn?: string
 }
 

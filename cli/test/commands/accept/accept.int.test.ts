@@ -136,7 +136,7 @@ it('shows the plan, and creates nothing without a yes and a place for the report
   expect([...operations]).toEqual(['GetCallerIdentity', 'ListEventBuses'])
 })
 
-it('runs after a yes, despite throttling, in a Region without the custom event bus', async () => {
+it('runs after a yes, despite throttling, in a Region without the v2 bus', async () => {
   cloud.faults.inject({ service: 'eventsv2', kind: 'error', code: 'UnknownOperationException' })
   for (const call of ['s3 PutObject', 's3 DeleteBucket', 'cloudformation CreateStack']) {
     const [service = '', operation] = call.split(' ')
@@ -162,7 +162,7 @@ it('runs after a yes, despite throttling, in a Region without the custom event b
   })
 
   expect(code, printed).toBe(0)
-  expect(printed).toContain('Skipping 1 check. The custom event bus is not available in eu-west-2.')
+  expect(printed).toContain('Skipping 1 check. The v2 bus is not available in eu-west-2.')
   expect(printed).toMatch(/^fills-bucket +yes +yes +pass$/m)
   expect(printed).toContain('3 checks: 1 pass, 1 differs, 1 not run')
   expect(report).toMatchObject({

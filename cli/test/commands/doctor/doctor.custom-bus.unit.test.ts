@@ -25,7 +25,7 @@ const StackResourceSummaries = [
 const OURS = { SubscriberArn: 'ours', Name: 'ours', EventBusArn: CUSTOM, State: 'RUNNING' }
 const NOT_FOUND = awsError('ResourceNotFoundException', 404)
 
-/** @param response what the custom bus responds to every call, or a function of the call's input */
+/** @param response what the v2 bus responds to every call, or a function of the call's input */
 async function runCheck(name: string, response: object, rule?: Rule, target = 'audit'): Promise<string> {
   const clients = awsClients({ region: 'eu-west-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   onTestFinished(clients.close)

@@ -169,7 +169,7 @@ it('finds manual changes, and says how to fix each', async () => {
     '→ find the manual change with `cdk drift Shop` and change it back; see docs/operations.md#undo-a-manual-change'
   expect(problems.map((line) => line.trim())).toEqual([
     'problem  time to live  It is DISABLED: published events never expire',
-    "→ timeToLiveAttribute: 'obExpiresAt' on the table, and ttlAttribute: 'obExpiresAt' on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/operations.md#restore-a-deleted-table",
+    "→ timeToLiveAttribute: 'obExpiresAt' on the table, and ttlAttribute: 'obExpiresAt' on the outbox. DynamoDB then deletes every item whose `obExpiresAt` has passed, including your own. If you have restored the table, switch TTL on with the attribute that it had instead; see docs/restore.md#restore-a-deleted-table",
     expect.stringMatching(/^problem {2}relay mapping {2}It is Disabl(ed|ing): events wait for the sweeper$/),
     '→ aws lambda update-event-source-mapping --uuid <mapping> --enabled --region us-east-1 --endpoint-url <endpoint>',
     'problem  mapping filter  There is no filter, so every change to the table invokes the relay',

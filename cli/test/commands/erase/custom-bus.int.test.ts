@@ -20,7 +20,7 @@ const setup = await setUpCliCloud(
 )
 const { cloud, queues, write } = setup
 
-it('erases with only `grantErase` on a custom bus and a table without a sort key', async () => {
+it('erases with only `grantErase` on a v2 bus and a table without a sort key', async () => {
   await signIn(cloud, 'Shop/Eraser')
   const erase = (aggregate: string) => runInShop(cloud, ['erase', aggregate, '--yes'])
   await write('a')

@@ -1,4 +1,4 @@
-// On a custom event bus, with the grants. The runbook's tests cover the classic bus, the alarms and deployments.
+// On a v2 bus, with the grants. The runbook's tests cover the classic bus, the alarms and deployments.
 
 import { Lambda } from '@aws-sdk/client-lambda'
 import { Scheduler } from '@aws-sdk/client-scheduler'

@@ -139,7 +139,7 @@ it('finds the waiting events, dead letters and kept letters after `fifo` is adde
   ])
   expect(findings[2]?.mend).toBe(
     `\`outbox recover Books --from ${first.queue}\`. If nobody needs them, delete it. ` +
-      `Recovering it takes an administrator, or \`consumer.grantRecover(role, { from: ['${first.queue}'] })\`; docs/leftovers.md`,
+      `Recovering it takes an administrator, or \`consumer.grantRecover(role, { from: ['${first.queue}'] })\`; docs/changing.md#leftovers`,
   )
 })
 

@@ -1,4 +1,4 @@
-// The outbox uses a custom bus, and the app's other consumers have rules on another service's classic bus.
+// The outbox uses a v2 bus, and the app's other consumers have rules on another service's classic bus.
 
 import { SendMessageCommand } from '@aws-sdk/client-sqs'
 import { Stack } from 'aws-cdk-lib'

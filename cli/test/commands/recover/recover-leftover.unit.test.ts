@@ -13,7 +13,7 @@ import { UNATTENDED } from '../../../commands/operation.js'
 import { recoverLeftover } from '../../../commands/recover/recover-leftover.js'
 import { awsClients } from '../../../commands/shared/aws/clients.js'
 
-it("moves a classic rule's undelivered events after a move to a custom bus, and reports what stays", async () => {
+it("moves a classic rule's undelivered events after a move to a v2 bus, and reports what stays", async () => {
   const clients = awsClients({ region: 'us-east-1', credentials: { accessKeyId: 'a', secretAccessKey: 'b' } })
   const sqs = mockClient(SQSClient)
   onTestFinished(() => {

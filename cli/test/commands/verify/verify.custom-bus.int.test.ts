@@ -1,4 +1,4 @@
-// The other half of each choice: a custom bus, no archive, and a table without a sort key.
+// The other half of each choice: a v2 bus, no archive, and a table without a sort key.
 
 import {
   DeleteSubscriberCommand,

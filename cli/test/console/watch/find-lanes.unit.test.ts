@@ -5,7 +5,7 @@ import { findLanes } from '../../../console/watch/find-lanes.js'
 const BUS = `arn:aws:events:us-east-1:000000000000:event-busv2/Bus/${'a'.repeat(25)}`
 const QUEUE = 'arn:aws:sqs:us-east-1:000000000000:Mail'
 
-/** A custom bus with one subscriber, whose queue no function reads. */
+/** A v2 bus with one subscriber, whose queue no function reads. */
 const clients = {
   lambda: { send: async () => ({}) },
   customBus: async () => ({

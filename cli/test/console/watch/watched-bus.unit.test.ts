@@ -101,7 +101,7 @@ it('does not show the heartbeat rule as a consumer', async () => {
   expect((await busOf({ Name: 'Outbox/Monitoring/HeartbeatRule' })).lanes).toEqual([])
 })
 
-it("follows events through a custom bus and its subscriber's batches", async () => {
+it("follows events through a v2 bus and its subscriber's batches", async () => {
   const { bus, lanes } = await busOf({}, CUSTOM_BUS)
   const detail = (eventId: string): string => JSON.stringify({ metadata: { eventId } })
   const event = (eventId: string, type = 'Invited') => ({

@@ -190,7 +190,7 @@ export class ImportedResources {
     if (found === undefined || this.#streams.has(text)) return this.localValue(text)
     const { named, local } = found
     if (isTarget && named.kind.endsWith('bus') && local !== text) return text
-    // The ARNs of a custom bus and of a stream end in an ID, so these two must exist now.
+    // The ARNs of a v2 bus and of a stream end in an ID, so these two must exist now.
     if (named.kind === 'custom bus')
       return (await findImport(named, this.#options)) ?? (await this.#create(named, {})).ref
     if (named.kind === 'table' && this.#options.standIns.given(keyOf(named)) !== undefined)

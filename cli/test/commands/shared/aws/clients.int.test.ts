@@ -134,7 +134,7 @@ async function setUpThrottled(times: number) {
   const endpoint = await serve(({ headers }, response) => {
     seen.calls += 1
     if (seen.calls <= times) response.writeHead(429, { 'x-amzn-errortype': 'TooManyRequestsException' })
-    // The custom bus speaks CBOR, in which an empty body is valid.
+    // The v2 bus speaks CBOR, in which an empty body is valid.
     response.end('smithy-protocol' in headers ? '' : '{"message":"Rate exceeded"}')
   })
   return { clients: clientsAt(endpoint), seen, sleep }
@@ -143,7 +143,7 @@ async function setUpThrottled(times: number) {
 it.each<[string, (clients: AwsClients) => Promise<unknown>]>([
   ['Lambda', ({ lambda }) => lambda.send(new ListFunctionsCommand({}))],
   ['EventBridge', ({ events }) => events.send(new ListEventBusesCommand({}))],
-  ['the custom event bus', async ({ customBus }) => (await customBus()).policy('arn:bus')],
+  ['the v2 bus', async ({ customBus }) => (await customBus()).policy('arn:bus')],
 ])('waits while %s throttles a read', async (_, read) => {
   const { clients, seen, sleep } = await setUpThrottled(4)
   await read(clients)

@@ -187,7 +187,7 @@ describe('a subscription counts', () => {
     expect(expectations('B', [150, 250, 350, 450])).toEqual(['earlier', 'expected', 'earlier', 'expected'])
   })
 
-  it('through the replacement of its rule, and a move to a custom bus', async () => {
+  it('through the replacement of its rule, and a move to a v2 bus', async () => {
     const replacement = { ...rule(['A']), PhysicalResourceId: 'Second' }
     const subscriber = resource('Subscriber', 'AWS::EventsV2::Subscriber', {
       EventBusArn: CUSTOM_BUS,

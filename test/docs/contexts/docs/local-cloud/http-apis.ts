@@ -1,3 +1,0 @@
-import type { LocalCloud } from 'serverless-outbox/local'
-
-export declare const cloud: LocalCloud

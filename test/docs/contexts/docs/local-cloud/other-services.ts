@@ -1,1 +1,0 @@
-export { cloud } from './http-apis.js'

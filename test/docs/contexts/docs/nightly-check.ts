@@ -1,2 +1,0 @@
-export { TransactionalOutbox } from 'serverless-outbox/cdk'
-export { topic } from './operations.js'
