@@ -49,7 +49,7 @@ export async function commandsPage(): Promise<string> {
   const shared = withOperateOptions(new Command()).options
   return [
     '# Flags of the commands',
-    'This page lists what `--help` prints for each command. [Commands](../cli.md) has examples and permissions.',
+    'This page lists what `--help` prints for each command. [Commands](../cli.md) has examples, and [Permissions](permissions.md) has the grants.',
     '## Which outbox',
     'All commands except `contracts`, `local` and `accept` take these flags. Usually you need only `--stack`.',
     table('flag', shared.map(flagRow)),
