@@ -70,8 +70,11 @@ async function readOutboxTable(stack: string): Promise<string> {
   return JSON.stringify((await db.scan({ TableName: cloud.physicalId(`${stack}/Outbox/Table`) })).Items)
 }
 
+const REBUILD = 'examples/recipes/rebuild-a-view/README.md'
+const REPAIR = 'examples/recipes/repair/README.md'
+
 function readSection(page: string, heading: string): string {
-  const sections = readFileSync(checkoutPath(`docs/${page}.md`), 'utf8').split(/^#+ /m)
+  const sections = readFileSync(checkoutPath(page), 'utf8').split(/^#+ /m)
   return sections.find((text) => text.startsWith(`${heading}\n`)) ?? expect.unreachable(`No "${heading}"`)
 }
 
@@ -102,7 +105,7 @@ it("the steps for a person's request erase the events of both services", async (
     await publish(stack, () => addressChanged.create({ aggregateId: '42', data: { street: 'Elm Street' } }))
 
   const stacksWithAddress: string[][] = []
-  for (const command of commandsIn(readSection('personal-data', 'Erase an aggregate'), 'erase')) {
+  for (const command of commandsIn(readSection('docs/personal-data.md', 'Erase an aggregate'), 'erase')) {
     await run(command)
     const tables = await Promise.all(stacks.map(readOutboxTable))
     stacksWithAddress.push(stacks.filter((_, at) => tables[at]?.includes('Elm Street')))
@@ -126,7 +129,7 @@ it("the check of a rebuilt view lists a type's former name, which only the archi
   )
   await cloud.clock.advance('1m')
 
-  const commands = commandsIn(readSection('recipes/rebuild-a-view', 'Check that it is complete'), 'replay')
+  const commands = commandsIn(readSection(REBUILD, 'Check that it is complete'), 'replay')
   expect(commands).toEqual([expect.stringContaining('--dry-run')])
   const { out: types } = await run(String(commands[0]))
   expect(types).toMatch(/^PointsAdded +1$/m)
@@ -134,13 +137,13 @@ it("the check of a rebuilt view lists a type's former name, which only the archi
 })
 
 it("a rebuilt view's table has point-in-time recovery, so that the runbook can restore it", () => {
-  expect(readSection('recipes/rebuild-a-view', 'Add a second consumer')).toContain(
+  expect(readFileSync(checkoutPath('examples/recipes/rebuild-a-view/stack.ts'), 'utf8')).toContain(
     'pointInTimeRecoveryEnabled: true',
   )
 })
 
 function replayToRepair(since: string): ReturnType<typeof run> {
-  const [replay = ''] = commandsIn(readSection('recipes/repair', 'Run it'), 'replay')
+  const [replay = ''] = commandsIn(readSection(REPAIR, 'Run it'), 'replay')
   return run(`${replay.replace(/--since \S+/, `--since ${since}`)} --json`)
 }
 
@@ -172,7 +175,7 @@ it('a repair ten days after the bug reaches the archived events that were schedu
   }
   // This goes back by `giveUpAfter` and by a day in the queue, but not by the delay.
   expect(await repairSince('12d')).toEqual(['INVOICE#not-scheduled'])
-  const example = /`--since (\d+d)`/.exec(readSection('recipes/repair', 'How far to go back'))
+  const example = /`--since (\d+d)`/.exec(readSection(REPAIR, 'How far to go back'))
   expect(await repairSince(example?.[1] ?? '12d')).toHaveLength(3)
 })
 
