@@ -125,8 +125,8 @@ describe('connection faults', () => {
 
   it('time-out allows the clock to advance, and drops the connection when the outage ends', async () => {
     const cloud = await startCloud({})
-    cloud.faults.outage('events', { to: '10m', kind: 'time-out' })
     const start = cloud.clock.now()
+    cloud.faults.outage('events', { to: '10m', kind: 'time-out' })
     let end: number | undefined
     const dropped = putEvents(cloud, [1]).catch((error: unknown) => {
       end = cloud.clock.now()
