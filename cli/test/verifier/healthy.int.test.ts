@@ -1,5 +1,6 @@
 // A healthy app gets no alarm from the check that it has by default. This one has a large table, the v2 bus, a customer key
-// and a second stack, and begins on the last release. IAM is enforced, and each test continues where the one before ended.
+// and a second stack, and begins on the last release, without the check. IAM is enforced, and each test continues where
+// the one before ended.
 
 import { SendMessageBatchCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { BatchWriteCommand, GetCommand } from '@aws-sdk/lib-dynamodb'
@@ -17,12 +18,13 @@ const GIFTS: Deployed = { name: 'Gifts', types: ['Placed'] }
 const MAIL: Deployed = { name: 'Mail', types: ['Sent'], effects: 'outside', isInTeam: true }
 const AUDIT: Deployed = { name: 'Audit', types: ['Sent'], isNested: true }
 const CONSUMERS = [GIFTS, MAIL, AUDIT]
-const TODAY = { construct: undefined }
+const TODAY = { construct: undefined, verify: undefined }
 
 const { TransactionalOutbox: construct } = await releaseConstructs()
 const { cloud, documents, assembly, publish, must, verify, purge, effects } = await setUp(
   {
     construct,
+    verify: false,
     hasTopic: true,
     customEventBus: true,
     isEncrypted: true,

@@ -75,7 +75,7 @@ it('is not completed while it can check no consumer', async () => {
   expect(cloud.logLines(VERIFIER).join('\n')).toContain('`consumer.grantVerify`')
 })
 
-it('becomes hourly, and finds the earlier loss once the other app has given its grant', async () => {
+it('is upgraded, and finds the earlier loss once the other app has given its grant', async () => {
   await cloud.deploy(shop(today))
   expect(await runVerifier(cloud)).toMatchObject({ completed: false })
   await cloud.deploy(post(cloud.physicalId('Shop/Outbox/VerifierRole')))
@@ -93,7 +93,7 @@ it('lets no other role write the checkpoint, whatever that role was granted', as
   careless.destroy()
 })
 
-it('rolls back to the last release, whose nightly check still finds the loss', async () => {
+it('rolls back to the last release, whose check still finds the loss', async () => {
   await cloud.deploy(released)
   expect(await runVerifier(cloud)).toEqual({ events: 1, missing: 1, completed: true, unchecked: [] })
 })

@@ -26,7 +26,7 @@ const CONSUMERS: readonly Deployed[] = [
   { name: 'Mail', types: ['Sent'], effects: 'outside', isInTeam: true },
 ]
 const { cloud, events, assembly, publish, verify, repair } = await setUp(
-  { archive: true, isEncrypted: true, monitoring: {}, verify: true },
+  { archive: true, isEncrypted: true, monitoring: {}, verify: true, hasPipeline: true },
   CONSUMERS,
 )
 const clients = awsClients({ ...cloud.clientConfig, endpointUrl: cloud.endpoint })

@@ -13,7 +13,7 @@ import {
 import { define, type Request } from './definitions.js'
 import { createPayConsumer } from './pay.js'
 
-const { ROLE, VERSION, EFFECTS_TABLE: TableName } = process.env
+const { ROLE, EFFECTS_TABLE: TableName } = process.env
 const { changed, due, ledger, mail, totals } = define({ defineEvent, defineConsumer })
 
 interface Received {
@@ -56,7 +56,7 @@ function chooseHandler(): unknown {
   const note = (event: Received, tx: Transaction) => tx.update(effectOf(event))
   if (ROLE === 'Ledger') return createConsumer(ledger, { Changed: note })
   if (ROLE === 'Totals') return createConsumer(totals, { Changed: note, Due: note })
-  if (ROLE === 'Pay') return createPayConsumer(VERSION === 'today')
+  if (ROLE === 'Pay') return createPayConsumer()
   if (ROLE !== 'Mail') return write
   const documents = DynamoDBDocumentClient.from(new DynamoDBClient())
   const send = async (event: Received) => {

@@ -49,19 +49,12 @@ async function settle(tx: Transaction, { eventId }: Order, chargeId: string): Pr
   tx.publish(charged.create({ aggregateId: eventId, data: { chargeId } }))
 }
 
-/** The released handler never searches. It relies on the provider's key, and on the inbox to stop a try that is too late. */
-export function createPayConsumer(isUpgraded: boolean): unknown {
-  const outbox = Outbox.fromEnvironment()
-  async function payAndTransact(order: Order): Promise<void> {
-    const chargeId = await createCharge(order)
-    await outbox.transact((tx) => settle(tx, order, chargeId))
-  }
-  async function payAndSave(order: Order, save: Save): Promise<void> {
-    const earlier = deliveryOf(order).wasTried && (await findCharge(order))
-    const chargeId = earlier || (await createCharge(order))
-    save((tx) => settle(tx, order, chargeId))
-  }
-  return isUpgraded
-    ? createConsumer(pay, { Changed: payAndSave }, { outbox })
-    : createConsumer(pay, { Changed: payAndTransact })
+async function payAndSave(order: Order, save: Save): Promise<void> {
+  const earlier = deliveryOf(order).wasTried && (await findCharge(order))
+  const chargeId = earlier || (await createCharge(order))
+  save((tx) => settle(tx, order, chargeId))
+}
+
+export function createPayConsumer(): unknown {
+  return createConsumer(pay, { Changed: payAndSave }, { outbox: Outbox.fromEnvironment() })
 }

@@ -1,5 +1,5 @@
 // Each version leaves tries that have charged, and have then failed, crashed or paused. The other version finishes them.
-// The provider forgets an idempotency key after 24 hours. pay.ts has both versions of the handler.
+// The provider forgets an idempotency key after 24 hours. The handler is in pay.ts.
 
 import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
@@ -10,6 +10,11 @@ import { STACKS } from './stacks.js'
 useShortPolls()
 
 const [stack = expect.unreachable()] = STACKS
+
+const ROUNDS = [
+  ['upgrade', today],
+  ['rollback', released],
+] as const
 
 function deploy(app: ReleasedApp, version: Version): Promise<unknown> {
   return app.deployUnderTraffic(
@@ -34,13 +39,9 @@ async function interruptAndDeploy(app: ReleasedApp, round: string, version: Vers
       .slice(-3),
   ).toEqual(orders)
   await deploy(app, version)
-  expect(await unpaid(app, orders)).toEqual(orders)
+  const saved = await app.savedCharges()
+  expect(orders.filter((order) => order in saved)).toEqual([])
   return orders
-}
-
-async function unpaid({ savedCharges }: ReleasedApp, orders: string[]): Promise<string[]> {
-  const saved = await savedCharges()
-  return orders.filter((order) => !(order in saved))
 }
 
 /** The consumer does not run until the provider has forgotten every key. */
@@ -52,23 +53,15 @@ async function waitForADay({ cloud, command }: ReleasedApp): Promise<void> {
 }
 
 /**
- * Every order but the `untried` ones has one charge. Each of those but the `waiting` ones has one saved payment and one event,
- * with that charge. All others are dead letters.
+ * Every order has one charge. The `waiting` ones are dead letters, and each of the others has one saved payment and one
+ * event, with that charge.
  */
-async function expectChargedOnce(
-  app: ReleasedApp,
-  when: string,
-  waiting: string[] = [],
-  untried: string[] = [],
-): Promise<void> {
+async function expectChargedOnce(app: ReleasedApp, when: string, waiting: string[] = []): Promise<void> {
   const { cloud, provider, written } = app
   const charges = provider.effects('charges')
   const nameOf = (order: unknown) => written.get(order)?.aggregateId
   expect(charges.map(({ reference }) => nameOf(reference)).sort(), when).toEqual(
-    [...written.keys()]
-      .filter((order) => !untried.includes(String(order)))
-      .map(nameOf)
-      .sort(),
+    [...written.keys()].map(nameOf).sort(),
   )
   const paid = charges.filter(({ reference }) => !waiting.includes(String(reference)))
   const expected = Object.fromEntries(paid.map(({ reference, id }) => [reference, [id]]))
@@ -84,16 +77,13 @@ async function expectChargedOnce(
     published[metadata.aggregateId] = [...(published[metadata.aggregateId] ?? []), data.chargeId]
   expect(published, when).toEqual(expected)
   expect(await app.queued(), when).toEqual(
-    waiting.length === 0 ? {} : { OutboxPayDeadLetterQueue: waiting.length + untried.length },
+    waiting.length === 0 ? {} : { OutboxPayDeadLetterQueue: waiting.length },
   )
 }
 
 it("each version finishes the other's tries within the day, and skips the orders that the other has paid", async () => {
   const app = await setUpReleasedApp(stack, true)
-  for (const [round, version] of [
-    ['upgrade', today],
-    ['rollback', released],
-  ] as const) {
+  for (const [round, version] of ROUNDS) {
     await interruptAndDeploy(app, round, version)
     await app.cloud.clock.advance('20m')
     await expectChargedOnce(app, `after the ${round}`)
@@ -118,28 +108,13 @@ it("each version finishes the other's tries within the day, and skips the orders
 
 it("neither version charges again for the other's tries, once the provider has forgotten their keys", async () => {
   const app = await setUpReleasedApp(stack, true)
-  const redrive = async () => {
+  for (const [round, version] of ROUNDS) {
+    // A pause starts no deadline, so that order is tried again, and the handler finds its charge.
+    const [failed = '', crashed = ''] = await interruptAndDeploy(app, round, version)
+    await waitForADay(app)
+    await expectChargedOnce(app, `a day after the ${round}`, [failed, crashed])
     await app.command('redrive', '--consumer', 'Pay', '--all', '--include-old', '--yes')
     await app.cloud.clock.advance('2m')
+    await expectChargedOnce(app, `after the redrive that follows the ${round}`)
   }
-
-  // A pause starts no deadline, so that order is tried again, and the handler finds its charge.
-  const [failed = '', crashed = ''] = await interruptAndDeploy(app, 'upgrade', today)
-  await waitForADay(app)
-  await expectChargedOnce(app, 'a day after the upgrade', [failed, crashed])
-  await redrive()
-  await expectChargedOnce(app, 'after the redrive')
-
-  // The released handler cannot search, so its inbox must stop all three.
-  const orders = await interruptAndDeploy(app, 'rollback', released)
-  await waitForADay(app)
-  // It also stops the orders that today's version has left waiting for a turn.
-  const untried = await unpaid(
-    app,
-    [...app.written.keys()].map(String).filter((order) => !orders.includes(order)),
-  )
-  await expectChargedOnce(app, 'a day after the rollback', orders, untried)
-  await deploy(app, today)
-  await redrive()
-  await expectChargedOnce(app, 'after the second upgrade')
 })

@@ -25,15 +25,6 @@ export const STACKS: readonly UpgradedStack[] = [
     released: (topic) => ({
       source,
       monitoring: { topic },
-      verify: { hourly: true, memorySize: 512 },
-      tableProps: { deletionProtection: true },
-      retention: Duration.days(14),
-      archive: true,
-      keepArchiveFor: Duration.days(365),
-    }),
-    upgraded: (topic) => ({
-      source,
-      monitoring: { topic },
       tableProps: { deletionProtection: true },
       retention: Duration.days(14),
       archive: true,
@@ -44,6 +35,7 @@ export const STACKS: readonly UpgradedStack[] = [
     name: "a stack that has kept an earlier release's defaults",
     released: () => ({
       compact: false,
+      verify: false,
       ttlAttribute: 'expiresAt',
       retention: Duration.days(7),
       monitoring: { alarms: 'all' },

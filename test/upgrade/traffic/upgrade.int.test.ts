@@ -105,7 +105,7 @@ async function expectHarmlessReplay(app: ReleasedApp, hasArchive: boolean, round
   await expectEachEffectOnce(app, `after the replay that follows the ${round}`)
 }
 
-/** The upgrade has brought the hourly check, which must account for the events of both versions. */
+/** The hourly check must account for the events of both versions. */
 async function expectQuietCheck({ cloud, countIndexed }: ReleasedApp): Promise<void> {
   expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
   expect(await countIndexed()).toBeGreaterThan(0)
@@ -118,6 +118,9 @@ it.each(STACKS)(
     const hasArchive = app.cloud
       .resources('AWS::S3::Bucket')
       .some(({ logicalId }) => logicalId.includes('Archive'))
+    const hasCheck = app.cloud
+      .resources('AWS::Lambda::Function')
+      .some(({ logicalId }) => logicalId.includes('Verifier'))
 
     for (const [round, version, propsOf] of [
       ['upgrade', today, stack.upgraded ?? stack.released],
@@ -131,8 +134,8 @@ it.each(STACKS)(
       await app.command('doctor')
       await expectEachEffectOnce(app, `after the ${round}`)
       await expectHarmlessReplay(app, hasArchive, round)
-      if (version === today) await expectQuietCheck(app)
-      else if (!hasArchive) expect(await app.countIndexed(), 'rows in the index after the rollback').toBe(0)
+      if (hasCheck) await expectQuietCheck(app)
+      else expect(await app.countIndexed(), `rows in the index after the ${round}`).toBe(0)
     }
   },
 )

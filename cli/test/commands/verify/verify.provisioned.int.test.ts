@@ -3,7 +3,7 @@ import { DisableRuleCommand } from '@aws-sdk/client-eventbridge'
 import { expect, it } from 'vitest'
 import { countsIn, order, setUp } from './set-up.js'
 
-const { cloud, documents, events, verify, publish } = await setUp({ verify: true }, [
+const { cloud, documents, events, verify, publish } = await setUp({ verify: true, hasPipeline: true }, [
   { name: 'Shipping', types: ['Placed'] },
 ])
 
