@@ -4,24 +4,12 @@
 import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { INTERRUPTIONS } from './definitions.js'
-import { type ReleasedApp, released, setUpReleasedApp, today, type Version } from './set-up.js'
+import { type ReleasedApp, ROUNDS, setUpReleasedApp, type Version } from './set-up.js'
 import { STACKS } from './stacks.js'
 
 useShortPolls()
 
 const [stack = expect.unreachable()] = STACKS
-
-const ROUNDS = [
-  ['upgrade', today],
-  ['rollback', released],
-] as const
-
-function deploy(app: ReleasedApp, version: Version): Promise<unknown> {
-  return app.deployUnderTraffic(
-    version,
-    version === today ? (stack.upgraded ?? stack.released) : stack.released,
-  )
-}
 
 /** Leaves one try of each kind, and deploys the version. Returns the IDs of those orders. */
 async function interruptAndDeploy(app: ReleasedApp, round: string, version: Version): Promise<string[]> {
@@ -38,7 +26,7 @@ async function interruptAndDeploy(app: ReleasedApp, round: string, version: Vers
       .map(({ reference }) => reference)
       .slice(-3),
   ).toEqual(orders)
-  await deploy(app, version)
+  await app.deployUnderTraffic(version)
   const saved = await app.savedCharges()
   expect(orders.filter((order) => order in saved)).toEqual([])
   return orders

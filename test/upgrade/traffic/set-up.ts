@@ -49,15 +49,21 @@ function bundle(alias?: Record<string, string>): string {
   return folder
 }
 
-export const today: Version = { name: 'today', library, constructs, run, systemClock, code: bundle() }
+const today: Version = { name: 'today', library, constructs, run, systemClock, code: bundle() }
 
-export const released: Version = {
+const released: Version = {
   name: LAST_RELEASE,
   library: await releaseCode(),
   constructs: await releaseConstructs(),
   ...(await releaseModules<Command>(LAST_RELEASE, ['cli/commands/run', 'lib/util/clock'])),
   code: bundle({ 'serverless-outbox': join(releaseFolder(), 'lib/index.ts') }),
 }
+
+/** Each round's name, and the version that it deploys. */
+export const ROUNDS = [
+  ['upgrade', today],
+  ['rollback', released],
+] as const
 
 /** The consumer `Ledger` is in a second stack, so the upgrade also has to keep the first one's exports. */
 function synthesise(version: Version, propsOf: PropsOf, hasPayments: boolean): string {
@@ -146,7 +152,8 @@ export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false
     writtenSince: (time: number) => [...written.values()].filter(({ writtenAt }) => writtenAt >= time).length,
     write,
     /** Each change of a resource waits for one event, and runs while the next one is written. */
-    async deployUnderTraffic(version: Version, propsOf: PropsOf) {
+    async deployUnderTraffic(version: Version) {
+      const propsOf = version === today ? (stack.upgraded ?? stack.released) : stack.released
       const assembly = synthesise(version, propsOf, hasPayments)
       let running = writeNext()
       const changes = await cloud.deploy(assembly, {

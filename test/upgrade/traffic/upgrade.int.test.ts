@@ -5,8 +5,8 @@ import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { runVerifier } from '../../../cli/test/verifier/run.js'
 import { CONSUMERS, type Request } from './definitions.js'
-import { type ReleasedApp, released, setUpReleasedApp, today, type Version } from './set-up.js'
-import { type PropsOf, STACKS } from './stacks.js'
+import { type ReleasedApp, ROUNDS, setUpReleasedApp, type Version } from './set-up.js'
+import { STACKS } from './stacks.js'
 
 useShortPolls()
 
@@ -88,8 +88,8 @@ async function expectEachEffectOnce(app: ReleasedApp, when: string): Promise<voi
 const ascending = (one: number, other: number): number => one - other
 
 /** Fails if the deployment has replaced or removed a resource that holds data. */
-async function deploy(app: ReleasedApp, version: Version, propsOf: PropsOf): Promise<void> {
-  const changes = await app.deployUnderTraffic(version, propsOf)
+async function deploy(app: ReleasedApp, version: Version): Promise<void> {
+  const changes = await app.deployUnderTraffic(version)
   const losses = changes.filter(
     ({ type, action }) => HOLDS_DATA.test(type) && !['created', 'updated'].includes(action),
   )
@@ -122,12 +122,9 @@ it.each(STACKS)(
       .resources('AWS::Lambda::Function')
       .some(({ logicalId }) => logicalId.includes('Verifier'))
 
-    for (const [round, version, propsOf] of [
-      ['upgrade', today, stack.upgraded ?? stack.released],
-      ['rollback', released, stack.released],
-    ] as const) {
+    for (const [round, version] of ROUNDS) {
       const { request, eventId } = await leaveWork(app, round)
-      await deploy(app, version, propsOf)
+      await deploy(app, version)
       const repeat = await app.cloud.invoke('Shop/WriterFunction', request)
       expect(repeat, round).toMatchObject({ kind: 'success', payload: eventId })
       await finishWork(app, round)
