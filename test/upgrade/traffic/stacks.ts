@@ -7,6 +7,7 @@ export type PropsOf = (topic: ITopic) => TransactionalOutboxProps
 /** An outbox that users of the last release have deployed. `set-up.ts` gives it a writer and three consumers. */
 export interface UpgradedStack {
   readonly name: string
+  readonly hasHourlyCheck: boolean
   readonly released: PropsOf
   /** The props after the changelog's steps. @default - the released props */
   readonly upgraded?: PropsOf
@@ -18,10 +19,12 @@ const source = 'shop.orders'
 export const STACKS: readonly UpgradedStack[] = [
   {
     name: "the README's stack",
+    hasHourlyCheck: true,
     released: (topic) => ({ source, monitoring: { topic } }),
   },
   {
     name: "the guide's stack for production",
+    hasHourlyCheck: true,
     released: (topic) => ({
       source,
       monitoring: { topic },
@@ -33,6 +36,7 @@ export const STACKS: readonly UpgradedStack[] = [
   },
   {
     name: "a stack that has kept an earlier release's defaults",
+    hasHourlyCheck: false,
     released: () => ({
       compact: false,
       verify: false,

@@ -118,9 +118,6 @@ it.each(STACKS)(
     const hasArchive = app.cloud
       .resources('AWS::S3::Bucket')
       .some(({ logicalId }) => logicalId.includes('Archive'))
-    const hasCheck = app.cloud
-      .resources('AWS::Lambda::Function')
-      .some(({ logicalId }) => logicalId.includes('Verifier'))
 
     for (const [round, version] of ROUNDS) {
       const { request, eventId } = await leaveWork(app, round)
@@ -131,7 +128,7 @@ it.each(STACKS)(
       await app.command('doctor')
       await expectEachEffectOnce(app, `after the ${round}`)
       await expectHarmlessReplay(app, hasArchive, round)
-      if (hasCheck) await expectQuietCheck(app)
+      if (stack.hasHourlyCheck) await expectQuietCheck(app)
       else expect(await app.countIndexed(), `rows in the index after the ${round}`).toBe(0)
     }
   },
