@@ -5,14 +5,14 @@ import type { IndexEntry } from '../../lib/store/owner-index.js'
 import { isPlainObject, parseJson } from '../../lib/util/json.js'
 import { ArchiveSource } from './archive-source.js'
 import { ArchiverRace, CLOCK_SLACK, type Gap } from './archiver-race.js'
-import { type ReplayFilters, rangeAroundIds } from './filters.js'
+import { hoursAroundIds, rangeAroundIds, type SourceFilters } from './filters.js'
 import { ReplayError } from './replay-plan.js'
 import type { ReplaySource, SourceItem } from './source.js'
 import { WaitingRows, type WaitingRowsOptions } from './waiting-rows.js'
 
 interface RangeSourceOptions extends Omit<WaitingRowsOptions, 'filters'> {
   readonly archive: ArchivePlace & { readonly client: S3Client }
-  readonly filters: ReplayFilters
+  readonly filters: SourceFilters
   /**
    * Whether to include events that were archived before the replay began. If false, the replay includes only events
    * that were still rows at that time.
@@ -105,13 +105,14 @@ export class RangeSource implements ReplaySource {
 
   #source(use: (writtenAt: string) => 'give' | 'know' | 'ignore'): ArchiveSource {
     const { archive, filters } = this.#options
+    const hours = filters.among && hoursAroundIds(filters.among)
     return new ArchiveSource({
       ...archive,
       since: filters.since,
       until: filters.until,
       use: (object) => {
         this.#assertNotAhead(object.writtenAt, object.key)
-        return use(archivedAt(object))
+        return hours?.has(object.hour) === false ? 'ignore' : use(archivedAt(object))
       },
     })
   }

@@ -1,3 +1,4 @@
+import { BATCH_GET_MAX_KEYS } from '../../lib/limits.js'
 import type { LeftOutReason } from './replay-plan.js'
 import type { ReplayedEvent } from './replayed-event.js'
 
@@ -32,3 +33,12 @@ export type SourceItem =
       readonly reason: string
       readonly position: string
     }
+
+/** Groups the items, so that one read of an inbox covers each group. */
+export async function* inBatches(items: AsyncIterable<SourceItem>): AsyncGenerator<SourceItem[]> {
+  const batch: SourceItem[] = []
+  // A `passed` item stands for a long stretch, after which the run must be able to stop.
+  for await (const item of items)
+    if (batch.push(item) === BATCH_GET_MAX_KEYS || item.kind === 'passed') yield batch.splice(0)
+  if (batch.length > 0) yield batch
+}

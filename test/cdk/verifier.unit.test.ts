@@ -184,7 +184,7 @@ describe('the alarms', () => {
     it('has the log, and the replay with its conditions', () => {
       const text = deployedDescription()
       expect(text).toMatch(
-        /logs tail.*with an inbox.*`inbox\.ttl`.*replay --to <consumer> --subscribed --since <before their creation> --dry-run --stack S+ --outbox/,
+        /logs tail.*with an inbox.*`inbox\.ttl`.*replay --to <consumer> --since <before their creation> --dry-run --stack S+ --outbox/,
       )
       expect(text.length).toBeLessThanOrEqual(1_024)
     })

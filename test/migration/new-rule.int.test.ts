@@ -41,6 +41,6 @@ it.each([
       consumers: [{ counts: { earlier: 0, missing: 1 } }],
     })
     expect(await effectsAfter('verify', '--resend')).toEqual([1, 1, 1])
-    expect(await effectsAfter('replay', '--to', name, '--subscribed', '--since', since)).toEqual([1, 1, 1])
+    expect(await effectsAfter('replay', '--to', name, '--since', since)).toEqual([1, 1, 1])
   },
 )

@@ -6,8 +6,13 @@ import { ignoreDenials } from '../denied-reads.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { getNotes } from '../shared/consumers/failure-notes.js'
 import type { ConsumerEvidence } from '../shared/outcomes/evidence.js'
-import type { InboxRecord } from '../shared/outcomes/inbox-records.js'
-import { addSentence, type Outcome, type OutcomeKind } from '../shared/outcomes/outcome.js'
+import {
+  addSentence,
+  describeReopening,
+  type Facts,
+  type Outcome,
+  type OutcomeKind,
+} from '../shared/outcomes/outcome.js'
 import type { ConsumerOutcome } from './history.js'
 
 const SETTLED: readonly OutcomeKind[] = ['handled', 'dead', 'dropped']
@@ -31,12 +36,10 @@ export async function readFailures(
   return new Map(ids.map((id, at) => [id, notes[at]]))
 }
 
-/** @param now milliseconds since the epoch */
 export function withFailure(
   outcome: ConsumerOutcome,
   { reason, tries, ...times }: FailureNote,
-  record: InboxRecord,
-  now: number,
+  { record, reopening, now }: Pick<Facts, 'record' | 'reopening' | 'now'>,
 ): ConsumerOutcome {
   const failingSince = new Date(times.failingSince).toISOString()
   const nextTryAt = new Date(times.nextTryAt).toISOString()
@@ -47,6 +50,7 @@ export function withFailure(
   if (times.nextTryAt > now) sentences.push(`The next try is at ${nextTryAt}.`)
   else sentences.push(`The next try was due at ${nextTryAt}, unless the message has left the queue.`)
   if (record.endedTries !== undefined) sentences.push('The effect may have happened.')
+  if (reopening !== undefined) sentences.push(describeReopening(reopening))
   return {
     name: outcome.name,
     state: 'retrying',

@@ -31,7 +31,7 @@ export function describeLoss(
   const until = `--until ${isoTime(expired.to + MARGIN)}`
   const words =
     isArchived || inbox === undefined
-      ? `replay --to ${consumer} --subscribed ${since}${inbox === undefined ? ` ${until}` : ''}`
+      ? `replay --to ${consumer} ${since}${inbox === undefined ? ` ${until}` : ''}`
       : `verify --resend --consumer ${consumer} ${since}`
   const command = (text: string): string =>
     publisher ? inlineCommand(text) : `${inlineCommand(text, {})} with the publisher's stack`

@@ -16,7 +16,7 @@ import { getsReplay } from './forgotten-events.js'
 /** A replay that may have reached the consumer, and the span in which it ran. */
 export interface EarlierReplay extends Span {
   readonly filters: ReplayFilters
-  /** It had `--to` without `--subscribed`, so the consumer also got what its patterns exclude. */
+  /** It went to the consumer's queue without `subscribed`, so the consumer also got what its patterns exclude. */
   readonly bypassesPatterns?: boolean
 }
 
@@ -47,9 +47,9 @@ export async function readEarlierReplays(
   return records.length === items?.length ? known : [...known, unread]
 }
 
-/** A resend or a redrive sends only what the consumer was owed. A killed run has not saved its last count, and EventBridge reports none. */
+/** A resend, a redrive or a second run sends only what the consumer was owed. A killed run has not saved its last count, and EventBridge reports none. */
 function mayHaveSent({ plan, state, progress }: ReplayRecord): boolean {
-  if (plan.filters.context?.['command'] !== undefined) return false
+  if (plan.filters.context?.['command'] !== undefined || plan.again !== undefined) return false
   return progress.sent > 0 || state === 'running' || plan.from === 'event-bridge'
 }
 

@@ -1,5 +1,5 @@
 // An inbox forgets an event after its `ttl`, so a replay of an older event can repeat its effect. Such a replay needs
-// `--include-old`. With `--subscribed`, `left-out.ts` decides for each event instead.
+// `--include-old`. For a consumer's range, `left-out.ts` decides for each event instead.
 
 import { DEFAULT_INBOX_TTL_SECONDS } from '../../../lib/environment.js'
 import { metadataIn } from '../../../lib/event/detail.js'

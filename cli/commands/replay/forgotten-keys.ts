@@ -1,5 +1,5 @@
 // A provider may have forgotten the idempotency key of an event that a consumer tried long ago, as `old-tries.ts` explains.
-// A replay of such an event needs `--include-old`. With `--subscribed`, the event is otherwise left out. A bus cannot carry
+// A replay of such an event needs `--include-old`. In a consumer's range, the event is otherwise left out. A bus cannot carry
 // that flag to the consumer, so a replay to the bus is incomplete even with it.
 
 import { isDenied } from '../errors.js'

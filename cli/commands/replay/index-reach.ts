@@ -9,6 +9,8 @@ export interface IndexReach {
   readonly dueFrom?: string
   /** Some may have been published without an archive, and are in no index. */
   readonly hasUnindexed?: boolean
+  /** All of them are in the index. The stack's history cannot show that for another Region's rows. */
+  readonly isComplete?: boolean
 }
 
 /** It never throws, because a replay also works for a role that may not read its events. */
@@ -30,8 +32,10 @@ export async function readIndexReach(
     Number.isFinite(from) &&
     otherRegions.length === 0 &&
     periodsIn(periods, range).every(({ tableName }) => tableName === deployment.outbox.tableName)
+  const hasUnindexed = !isAllIndexed(periods, Date.parse(filters.since ?? '') || 0, now)
   return {
     dueFrom: isProven ? new Date(from).toISOString() : undefined,
-    hasUnindexed: !isAllIndexed(periods, Date.parse(filters.since ?? '') || 0, now),
+    hasUnindexed,
+    isComplete: !hasUnindexed && otherRegions.length === 0,
   }
 }

@@ -47,7 +47,7 @@ it.each<[command: string, harmless: string[]]>([
   ['drop --history', []],
   ['skip Order/bad --consumer Shipping --to 2 --force --dry-run', []],
   ['replay --aggregate Order/good --dry-run', []],
-  ['replay --since 1h --to Shipping --subscribed --dry-run', [STACK_SEARCH, ALARMS, TARGETS, MAPPING]],
+  ['replay --since 1h --to Shipping --dry-run', [STACK_SEARCH, ALARMS, TARGETS, MAPPING]],
   ['replay --history', []],
   ['recover Shipping --dry-run', [STACK_SEARCH, ALARMS]],
   ['erase Order/good --dry-run', [STACK_SEARCH]],

@@ -98,11 +98,8 @@ it.each([
   ['verify --consumer Repair --consumer-stack Stock --stack Stock', /^There was nothing to check.*--stack/],
   [`replay ${EMPTY_RANGE} --yes --stack Shop`, /^Nothing was found/],
   ['replay --since 1h --type Plaecd --yes --stack Shop', /^Nothing was found.*Plaecd/],
-  ['replay --since 1h --to Repair --subscribed --yes --stack Shop', /^Nothing was found: Repair subscribes/],
-  [
-    'replay --since 1h --to Repair --subscribed --dry-run --stack Shop',
-    /^Nothing was found: Repair subscribes/,
-  ],
+  ['replay --since 1h --to Repair --yes --stack Shop', /^Nothing was found: Repair subscribes/],
+  ['replay --since 1h --to Repair --dry-run --stack Shop', /^Nothing was found: Repair subscribes/],
   ['redrive --all --yes --stack Stock', /^No dead events\./],
   ['drop --all --dry-run --stack Stock', /^No dead events\./],
   ['redrive --type Plaecd --yes --stack Stock', /^No dead events\./],
@@ -145,10 +142,10 @@ it.each([
 })
 
 it.each([
-  ['Repair', '--subscribed --yes', 'done: 0 sent'],
-  ['Tracking', '--subscribed --yes', 'done: 0 sent'],
+  ['Repair', '--yes', 'done: 0 sent'],
+  ['Tracking', '--yes', 'done: 0 sent'],
   ['Repair', '--type Cancelled --yes', 'done: 0 sent'],
-  ['Repair', '--subscribed --dry-run', 'Nothing was sent.'],
+  ['Repair', '--dry-run', 'Nothing was sent.'],
 ])(
   "a replay to %s with %s on the consumer's own stack says that it has no rule there, and names the fix",
   async (name, flags, result) => {
@@ -195,7 +192,7 @@ it('a run that finds everything handled is a plain success', async () => {
     code: 0,
     last: 'Every published event is accounted for.',
   })
-  const { code, text, last } = await outbox('replay --since 1h --to Shipping --subscribed --yes --stack Shop')
+  const { code, text, last } = await outbox('replay --since 1h --to Shipping --yes --stack Shop')
   expect({ code, last }).toEqual({ code: 0, last: 'Left out: 1 handled' })
   expect(text).not.toContain('has no rule')
 })

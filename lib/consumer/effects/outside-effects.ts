@@ -47,7 +47,8 @@ export class OutsideEffects implements Effects {
     if (!this.#canCommit) await this.#assertCanCommit()
     const now = clock.now()
     const until = now + invocation.getRemainingTimeInMillis()
-    const lock = { eventId: metadata.eventId, token: randomUUID(), claimedAt: now, until }
+    const { eventId, eventType } = metadata
+    const lock = { eventId, eventType, token: randomUUID(), claimedAt: now, until }
     const answer = await records.claim(lock)
     if (answer.kind === 'done') return { kind: 'duplicate' }
     if (answer.kind === 'inProgress') throw new AlreadyInProgress()

@@ -111,7 +111,7 @@ export class OnCall {
     // A subscriber catches up by itself.
     if (hasSubscribers(this.#cloud)) return
     await this.#cloud.clock.advance('1m')
-    await this.#fix(`replay --since 2h --to ${consumerName} --subscribed`)
+    await this.#fix(`replay --since 2h --to ${consumerName}`)
   }
 
   async #purgeRelayFailures(): Promise<void> {

@@ -46,7 +46,7 @@ function replaysFor(
 
 describe('after `verify --resend`, the operator', () => {
   it.each(['Paid', null])('runs the printed replay for earlier events of the type %s', (type) => {
-    const replay = 'outbox replay --to Fifo --subscribed'
+    const replay = 'outbox replay --to Fifo'
     expect(replaysFor([{ type, replay }])).toEqual([replay])
   })
 

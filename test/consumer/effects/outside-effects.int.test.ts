@@ -155,7 +155,7 @@ it("the effect runs again after the record's TTL", async () => {
   expect(sent).toHaveLength(2)
 })
 
-it('the inbox stores a record of format 1, with a token and its start while the effect is in progress', async () => {
+it('the record has a token and its start while the effect is in progress, and then its type and time', async () => {
   let during: unknown
   const { handler, stored, clock } = await setUp(async () => {
     during = await stored()
@@ -177,7 +177,15 @@ it('the inbox stores a record of format 1, with a token and its start while the 
       expiresAt: 4_000_000_100,
     },
   ])
-  expect(await stored()).toEqual([{ ...record, obInboxStatus: 'COMPLETED', expiresAt: 4_000_000_107 }])
+  expect(await stored()).toEqual([
+    {
+      ...record,
+      obInboxStatus: 'COMPLETED',
+      obEventType: 'OrderPaid',
+      obHandledAt: new Date(START + 7_000).toISOString(),
+      expiresAt: 4_000_000_107,
+    },
+  ])
 })
 
 it('a failed try leaves its record, with an expired lock and the time of the first try', async () => {

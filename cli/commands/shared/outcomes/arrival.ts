@@ -7,10 +7,12 @@ import type { DropRecord } from '../events/drop-records.js'
 import { comparePlaces } from '../events/places.js'
 import type { Progress } from './evidence.js'
 import type { InboxRecord } from './inbox-records.js'
+import type { Reopening } from './reopenings.js'
 
 /** What one consumer has stored about one event. */
 export interface ArrivalFacts {
   readonly record: InboxRecord
+  readonly reopening?: Reopening
   readonly letter?: ShownLetter
   readonly drop?: DropRecord
   /** Whether the event has a held copy that the consumer has not moved past. */
@@ -30,13 +32,25 @@ export type Arrival =
   | { readonly kind: 'held' }
 
 /** The strongest evidence wins, because an event can have several copies. */
-export function findArrival({ record, letter, drop, isHeld, now }: ArrivalFacts): Arrival | undefined {
+export function findArrival({
+  record,
+  reopening,
+  letter,
+  drop,
+  isHeld,
+  now,
+}: ArrivalFacts): Arrival | undefined {
   if (record.kind === 'handled') return record
   if (record.kind === 'started' && record.until > now) return { kind: 'running' }
   if (letter !== undefined) return { kind: 'dead', letter }
-  if (drop !== undefined) return { kind: 'dropped', drop }
+  if (drop !== undefined && isStillDropped(drop, reopening)) return { kind: 'dropped', drop }
   if (record.kind === 'started') return { kind: 'unfinished' }
   return record.kind === 'absent' && isHeld ? { kind: 'held' } : undefined
+}
+
+/** An operator who orders another run overrules the drops before it. */
+export function isStillDropped({ droppedAt }: DropRecord, reopening: Reopening | undefined): boolean {
+  return reopening === undefined || Date.parse(droppedAt) >= reopening.reopenedAt
 }
 
 /** Whether an ordered consumer's position is at this place in the aggregate, or after it. */

@@ -32,7 +32,7 @@ interface EndedTries {
 
 export type InboxRecord =
   /**
-   * An inbox for outside effects does not store the time, only that it was `before` its invocation's timeout. The
+   * An outside effect was handled `before` its invocation's timeout. Before format 13, its record has no other time. The
    * consumer itself does not see a record that `isOfFormerEffects`, so it would run that event again.
    */
   | {
@@ -78,7 +78,7 @@ export async function readInbox(
     // Today's kind comes first, so an event that was handled usually costs one read.
     for (const kind of effects === 'outside' ? ['outside', 'transaction'] : ['transaction', 'outside']) {
       const [toKey, parseRecord] =
-        kind === 'outside' ? [effectKey, parseEffectRecord] : [inboxKey, parseTransactionRecord]
+        kind === 'outside' ? [effectKey, parseEffectRecord] : [inboxKey, parseHandledRecord]
       const ids = eventIds.filter((id) => records.get(id)?.kind !== 'handled')
       const keys = ids.map((id) => toKey(name, id, inbox.keys))
       const items = await getItems(clients, inbox, keys, RECORDED, consistency)
@@ -102,7 +102,7 @@ export function willSkip({ inbox }: Pick<InboxOwner, 'inbox'>, record: InboxReco
 
 type Item = Readonly<Record<string, unknown>>
 
-function parseTransactionRecord(item: Item): InboxRecord {
+function parseHandledRecord(item: Item): Extract<InboxRecord, { kind: 'handled' }> {
   const at = item[INBOX_ATTRIBUTE.handledAt]
   return { kind: 'handled', at: typeof at === 'string' ? at : undefined }
 }
@@ -111,7 +111,7 @@ function parseEffectRecord(item: Item): InboxRecord | undefined {
   if (HAS_ONLY_WAITED in item) return undefined
   const until = Number(item[INBOX_ATTRIBUTE.inProgressUntil])
   if (item[INBOX_ATTRIBUTE.effectStatus] === 'COMPLETED')
-    return { kind: 'handled', before: until || undefined }
+    return { ...parseHandledRecord(item), before: until || undefined }
   const firstTriedAt = firstTryIn(item)
   return until === FAILED_TRY_LOCK
     ? { kind: 'absent', endedTries: { firstTriedAt } }

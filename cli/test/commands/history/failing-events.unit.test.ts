@@ -15,7 +15,7 @@ const ignored = { name: 'Mail', state: 'notHandled', isIgnored: true, note: 'No 
 const FAILING = 'The event has been failing since 1970-01-01T00:00:01.000Z. Try 3 failed with ProviderDown.'
 
 it('says since when an event is failing, why, and when it is tried next', () => {
-  expect(withFailure(ignored, note, { kind: 'absent' }, 8_999)).toEqual({
+  expect(withFailure(ignored, note, { record: { kind: 'absent' }, now: 8_999 })).toEqual({
     name: 'Mail',
     state: 'retrying',
     note: `${FAILING} The next try is at 1970-01-01T00:00:09.000Z.`,
@@ -29,7 +29,7 @@ it('says since when an event is failing, why, and when it is tried next', () => 
 })
 
 it('promises no try that is overdue, and warns of a call that may have worked', () => {
-  expect(withFailure(ignored, note, { kind: 'absent', endedTries: {} }, 9_000).note).toBe(
+  expect(withFailure(ignored, note, { record: { kind: 'absent', endedTries: {} }, now: 9_000 }).note).toBe(
     `${FAILING} The next try was due at 1970-01-01T00:00:09.000Z, unless the message has left the queue. The effect may have happened.`,
   )
 })

@@ -14,12 +14,12 @@ const withArchive = (days: number) => ({
 
 it.each([
   ['the table still has them', {}, withArchive(30), `verify --resend --consumer Mail ${SINCE}\``],
-  ['they have moved to the archive', {}, withArchive(7), `replay --to Mail --subscribed ${SINCE}\``],
+  ['they have moved to the archive', {}, withArchive(7), `replay --to Mail ${SINCE}\``],
   [
     'the consumer has no inbox',
     { inbox: undefined },
     {},
-    `--subscribed ${SINCE} --until 2026-11-16T13:00:00.000Z`,
+    `--to Mail ${SINCE} --until 2026-11-16T13:00:00.000Z`,
   ],
   [
     "they are another service's",

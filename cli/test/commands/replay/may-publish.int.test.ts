@@ -37,7 +37,7 @@ describe('a consumer that can publish', () => {
     await events.send(new EnableRuleCommand({ EventBusName, Name }))
 
     expect(await replay('--to View --aggregate Order/a')).toMatchObject({ code: 0 })
-    expect(await replay('--to View --subscribed --since 1h')).toMatchObject({ code: 0 })
+    expect(await replay('--to View --since 1h')).toMatchObject({ code: 0 })
     expect([await effects('View', 'a'), await effects('View', 'b')]).toEqual([[1, 2], [1]])
   })
 
@@ -111,7 +111,7 @@ describe('a consumer that can publish', () => {
 })
 
 describe('after a deployment that renames the view, and adds two consumers', () => {
-  const fill = (name: string) => `--to ${name} --subscribed --aggregate Order/a`
+  const fill = (name: string) => `--to ${name} --aggregate Order/a`
 
   it('the view gets past events only with --may-publish, also when the replay is resumed', async () => {
     await cloud.deploy(assembly([{ ...VIEW, name: 'ViewV2', formerName: 'View' }, CACHE, BOOKS, SHIPPING]))

@@ -33,7 +33,7 @@ async function replay(words: readonly string[], role = 'Shop/OnCall') {
   return { code, error, ...JSON.parse(out) }
 }
 
-const fill = (name: string, ...words: string[]) => replay(['--to', name, '--subscribed', ...words])
+const fill = (name: string, ...words: string[]) => replay(['--to', name, ...words])
 
 async function whileBigIsOff(work: () => Promise<unknown>): Promise<void> {
   const [EventBusName, Name] = cloud.physicalId('Shop/Outbox/Big/Rule').split('|')
@@ -42,7 +42,7 @@ async function whileBigIsOff(work: () => Promise<unknown>): Promise<void> {
   await events.send(new EnableRuleCommand({ EventBusName, Name }))
 }
 
-it('leaves out what is filtered, of another type, handled or dropped, which a plain replay sends', async () => {
+it('leaves out what is filtered, of another type, handled or dropped', async () => {
   const since = now()
   await publish(placed('Placed', 'done', 1), placed('Placed', 'bad', 1, { total: 5, isBad: true }))
   await must('drop', '--consumer', 'Big', '--all')
@@ -54,8 +54,6 @@ it('leaves out what is filtered, of another type, handled or dropped, which a pl
     ),
   )
 
-  const plain = await replay(['--to', 'Big', '--since', since, '--dry-run'])
-  expect(plain).toMatchObject({ events: 5, error: expect.stringContaining('--subscribed') })
   const leftOut = { unwanted: 2, handled: 1, dropped: 1 }
   expect(await fill('Big', '--since', since, '--dry-run')).toMatchObject({ code: 0, events: 1, leftOut })
   expect(await fill('Big', '--since', since)).toMatchObject({ code: 0, sent: 1, leftOut })
@@ -63,7 +61,7 @@ it('leaves out what is filtered, of another type, handled or dropped, which a pl
   expect(await fill('Big', '--since', since)).toMatchObject({ code: 0, sent: 0 })
 })
 
-it('keeps the flag when it is resumed, and an earlier release finds no consumer in its record', async () => {
+it('leaves out the same when it is resumed, and an earlier release finds no consumer in its record', async () => {
   await whileBigIsOff(() => publish(placed('Placed', 'r', 1), placed('Placed', 'r', 2, { total: 1 })))
   const allow = cloud.intercept((call, next) => {
     if (call.operation === 'SendMessageBatch') throw new AwsError('AccessDenied', 'no')
