@@ -15,6 +15,8 @@ const CONSUMERS = [
 ]
 
 const { cloud, provider, cli, publish, during, calls, commits } = await setUp({ verify: false }, CONSUMERS)
+/** More than a command makes from its first write on. */
+const MAX_CALLS = 30
 const isCommand = ({ caller }) => caller.name === cloud.logicalId('Shop/OnCall')
 const isFirstWrite = ({ operation }) => operation === 'PutItem'
 
@@ -53,13 +55,16 @@ it.each(CONSUMERS)(
     onTestFinished(() => {
       provider.statusOf = () => 200
     })
-    const [chosen, others] = [[], []]
+    // All first runs come first, or a second run would fall into the next range.
+    const rounds = []
+    for (let round = 1; round <= MAX_CALLS; round += 1) {
+      const ids = ['a', 'b', 'c'].map((id) => `${round}${id}`)
+      rounds.push({ ids, range: await during(() => publish(ids, { type: name })) })
+    }
+    const chosen = []
     for (let place = 1, wasKilled = true; wasKilled; place += 1) {
-      const ids = ['a', 'b', 'c'].map((id) => `${place}${id}`)
-      const range = await during(() => publish(ids, { type: name }))
-      await publish([`${place}-other`], { type: name })
+      const { ids, range } = rounds.splice(Math.floor(random() * rounds.length), 1)[0]
       chosen.push(...ids)
-      others.push(`${place}-other`)
       for (const id of ids) if (random() < 0.3) failing.add(id)
       // At this rate, the three events take two calls.
       const line = `replay --to ${name} --again ${range} --rate 2 --may-publish --yes`
@@ -78,7 +83,9 @@ it.each(CONSUMERS)(
     }
     await cloud.clock.advance('10m')
 
-    expect(others.length).toBeGreaterThan(12)
+    const others = rounds.flatMap(({ ids }) => ids)
+    expect(chosen.length).toBeGreaterThan(3 * 12)
+    expect(others).not.toEqual([])
     const expected = [...chosen.map(() => 2), ...others.map(() => 1)]
     expect(await commits(name, ...chosen, ...others)).toEqual(expected)
     if (effects === 'outside') expect(calls(name, ...chosen, ...others)).toEqual(expected)

@@ -7,7 +7,6 @@ function extend(outbox) {
   const stack = outbox.node.scope
   const billing = new TransactionalOutbox(stack, 'Billing', {
     source: 'billing',
-    outboxName: 'billing',
     eventBus: outbox.eventBus,
     monitoring: false,
     verify: false,
@@ -15,7 +14,7 @@ function extend(outbox) {
   billing.grantOnCall(stack.node.findChild('OnCall').role)
 }
 
-const { publish, during, replay, calls } = await setUp({ outboxName: 'shop', verify: false, extend }, [
+const { publish, during, replay, calls } = await setUp({ verify: false, extend }, [
   { name: 'Mail', effects: 'outside', props: { sources: ['shop', 'billing'] } },
 ])
 
@@ -24,13 +23,13 @@ it("runs each publisher's events with a command of its own, and both succeed", a
     await publish(['ours'])
     await publish(['theirs'], { table: 'Shop/Billing/Table', source: 'billing' })
   })
-  expect(await replay(`--to Mail --again ${range} --outbox shop`)).toMatchObject({
+  expect(await replay(`--to Mail --again ${range} --outbox Shop-Outbox`)).toMatchObject({
     code: 0,
     sent: 1,
     error: expect.stringMatching(/lacks 1 event.*If another outbox has published them/),
   })
   expect(calls('Mail', 'ours', 'theirs')).toEqual([2, 1])
-  const second = await replay(`--to Mail --again ${range} --outbox billing`)
+  const second = await replay(`--to Mail --again ${range} --outbox Billing`)
   expect(second, second.error).toMatchObject({
     code: 0,
     sent: 1,
