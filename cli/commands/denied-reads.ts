@@ -1,11 +1,13 @@
 // A command exits with 1 if it was denied a read in the user's own app, because it must not report a success that it has
-// not seen. The clients' middleware notes every denied read, so catching the error does not hide it. There are two ways out:
+// not seen. The clients' middleware notes every denied read, so catching the error does not hide it. Two helpers change that:
 //
-// - `ignoreDenials` and its short forms, for a read that only gives a hint, or whose answer another call gives too.
+// - `ignoreDenials` is for a read that only gives a hint, or whose answer another call gives too.
 // - `trackDenials` names the part that a read is about. Its denials count only if `app-stacks.ts` finds that part in the app.
+//
+// Neither catches an error. To go on without the answer, catch it as usual.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { deniedAction, deniedKey, isDenied } from './errors.js'
+import { deniedAction, deniedKey, goOnIfDenied, isDenied } from './errors.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from './terminal.js'
 import { printable } from './text.js'
 
@@ -28,16 +30,15 @@ const KEY_GRANT = '`key.grantDecrypt(role)`'
 
 const notes: AsyncLocalStorage<Notes> = new AsyncLocalStorage()
 
-/** For the middleware. Does nothing for any other error. */
-export function noteDenial(error: Error): void {
-  if (isDenied(error) && !isInOtherAccount(error))
-    noteDeniedAction(deniedAction(error) ?? (deniedKey(error) ? 'kms:Decrypt' : 'a read'))
-}
-
-/** For a denial that AWS does not report as an error. Does nothing outside `trackDenials`. */
-export function noteDeniedAction(action: string): void {
+/**
+ * Does nothing outside `trackDenials`, or for an error that is no denial.
+ * @param denial the middleware's error, or the action if AWS does not report its denial as an error
+ */
+export function noteDenial(denial: Error | string): void {
   const { denials, part } = notes.getStore() ?? {}
-  denials?.add({ action, part })
+  if (typeof denial === 'string') denials?.add({ action: denial, part })
+  else if (isDenied(denial) && !isInOtherAccount(denial))
+    denials?.add({ action: deniedAction(denial) ?? (deniedKey(denial) ? 'kms:Decrypt' : 'a read'), part })
 }
 
 /** Inside `read`, `describeDenials` sees only its own denials. They count for the caller too. */
@@ -45,7 +46,24 @@ export function trackDenials<Result>(read: () => Promise<Result>, part?: AppPart
   return shareDenials(read, part)()
 }
 
-/** Starts a read for a cache. Its denials count for each caller, because the first one may have wanted only a hint. */
+/** A denial still throws, but it does not fail the command by itself. */
+export async function ignoreDenials<Result>(
+  read: () => Result | Promise<Result>,
+  isIgnored: boolean = true,
+): Promise<Result> {
+  return isIgnored ? notes.run({ denials: new Set() }, read) : read()
+}
+
+/** Caches a read by its input. Its denials count for each caller, because the first one may have wanted only a hint. */
+export function onceEach<Input, Result>(
+  read: (input: Input) => Promise<Result>,
+  toKey: (input: Input) => unknown = (input) => input,
+): (input: Input) => Promise<Result> {
+  const reads = new Map<unknown, () => Promise<Result>>()
+  return (input) => reads.getOrInsertComputed(toKey(input), () => shareDenials(() => read(input)))()
+}
+
+/** Starts the read. Each call of the result waits for it, and notes its denials for that caller. */
 export function shareDenials<Result>(read: () => Promise<Result>, part?: AppPart): () => Promise<Result> {
   const denials: Notes['denials'] = new Set()
   const answer = notes.run({ denials, part }, async () => read())
@@ -55,24 +73,13 @@ export function shareDenials<Result>(read: () => Promise<Result>, part?: AppPart
     })
 }
 
-/** A denial still throws, but it does not fail the command by itself. */
-export function ignoreDenials<Result>(read: () => Result, isIgnored: boolean = true): Result {
-  return isIgnored ? notes.run({ denials: new Set() }, read) : read()
-}
-
-/** Undefined after a denial, which does not count. @throws any other error */
+// The former helpers, until their last callers are converted.
+export { goOnIfDenied, noteDenial as noteDeniedAction }
 export function readIfAllowed<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(async () => read()).catch(goOnIfDenied)
+  return ignoreDenials(read).catch(goOnIfDenied)
 }
-
-/** Undefined after any error. A denial does not count. */
 export function readHint<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(async () => read()).catch(() => undefined)
-}
-
-/** The denial still counts. @throws any other error */
-export function goOnIfDenied(error: unknown): undefined {
-  if (!isDenied(error)) throw error
+  return ignoreDenials(read).catch(() => undefined)
 }
 
 /** Fails a command that would succeed although it was denied a read in the app. */

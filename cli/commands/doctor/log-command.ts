@@ -1,5 +1,5 @@
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda'
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { awsCommand, targetedLocalCloud } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import { shellWord } from '../text.js'
@@ -16,9 +16,9 @@ export async function suggestLogCommand(
   filter?: string,
 ): Promise<string | undefined> {
   if (!functionName) return undefined
-  const fn = await readHint(() =>
+  const fn = await ignoreDenials(() =>
     clients.lambda.send(new GetFunctionConfigurationCommand({ FunctionName: functionName })),
-  )
+  ).catch(() => undefined)
   if (fn === undefined) return undefined
   const group = shellWord(fn.LoggingConfig?.LogGroup ?? `/aws/lambda/${functionName}`)
   const flag = filter === undefined ? '' : ` --filter-pattern ${shellWord(filter)}`

@@ -1,6 +1,6 @@
 // Other commands find a consumer of only unlisted sources through its stack, so a printed command must name that stack.
 
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { Account } from '../shared/deployment/deployment.js'
 import { parseStackName } from '../shared/deployment/stack-history.js'
@@ -11,7 +11,8 @@ export async function findConsumerStack(
   { owningStack }: Account,
   { functionName }: Pick<Consumer, 'functionName'>,
 ): Promise<string | null> {
-  const stackId = functionName && (await readHint(() => owningStack(functionName)))
+  const stackId =
+    functionName && (await ignoreDenials(() => owningStack(functionName)).catch(() => undefined))
   return stackId ? parseStackName(stackId) : null
 }
 

@@ -2,9 +2,9 @@
 // the consumers. The archive and each dead-letter queue are read once for all aggregates.
 
 import type { AggregateName } from '../arguments.js'
-import { ignoreDenials } from '../denied-reads.js'
+import { ignoreDenials, onceEach } from '../denied-reads.js'
 import type { Feedback } from '../operation.js'
-import { createDeployment, type Deployment, onceEach } from '../shared/deployment/deployment.js'
+import { createDeployment, type Deployment } from '../shared/deployment/deployment.js'
 import { listUnlistedSources } from '../shared/deployment/row-sources.js'
 import type { Archive, ArchiveFinding } from './archive-places.js'
 import { type ConsumerFindings, searchConsumers } from './consumer-places.js'

@@ -1,6 +1,6 @@
 // Names the alarms that a pause causes. An app can have all alarms, the recommended ones or none, so this reads which exist.
 
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { queueName } from '../shared/deployment/consumer-queue.js'
 import type { Scope } from '../shared/deployment/deployment.js'
@@ -35,7 +35,7 @@ export async function readAlarmNames(
   { alarms, outbox }: Scope,
   consumer?: Consumer,
 ): Promise<string[] | null> {
-  const all = await readHint(alarms)
+  const all = await ignoreDenials(alarms).catch(() => undefined)
   if (all === undefined) return null
   return [
     ...(outbox ? all.ofOutbox(outbox.name) : []),

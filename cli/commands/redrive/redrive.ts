@@ -5,7 +5,7 @@ import { type ChangeResult, OutboxStore, type RowChange } from '../../../lib/sto
 import { regionIn } from '../../../lib/store/row.js'
 import { type Clock, systemClock } from '../../../lib/util/clock.js'
 import { chunk } from '../../../lib/util/collections.js'
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
 import type { Browsed } from '../shared/aws/browse-queue.js'
@@ -62,7 +62,9 @@ export function redrive(
 
 /** The result is only used for a hint, so a queue that cannot be read is not an error. */
 async function hasNotices(clients: AwsClients, { deadLetterQueueUrl }: OutboxResources): Promise<boolean> {
-  const depth = await readHint(() => queueDepth(clients, Promise.resolve(deadLetterQueueUrl)))
+  const depth = await ignoreDenials(() => queueDepth(clients, Promise.resolve(deadLetterQueueUrl))).catch(
+    () => undefined,
+  )
   return Boolean(depth)
 }
 

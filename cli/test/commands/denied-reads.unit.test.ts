@@ -4,13 +4,12 @@ import {
   describeDenials,
   failAfterDenials,
   ignoreDenials,
-  noteDeniedAction,
-  readHint,
-  readIfAllowed,
+  noteDenial,
+  onceEach,
   trackDenials,
 } from '../../commands/denied-reads.js'
+import { goOnIfDenied } from '../../commands/errors.js'
 import { withCallNames } from '../../commands/shared/aws/clients.js'
-import { once } from '../../commands/shared/deployment/deployment.js'
 import type { ExitCode } from '../../commands/terminal.js'
 
 /** Sends a command through the middleware. The call fails, and nothing leaves the process. */
@@ -43,14 +42,18 @@ it.each<[string, () => unknown]>([
   [
     'a cached denial that a hint has met first',
     async () => {
-      const rules = once(fail)
-      await readHint(rules)
+      const rules = onceEach(() => fail())
+      await ignoreDenials(rules).catch(() => undefined)
       await rules()
     },
   ],
   [
     "a cached denial that the read of another app's stack has met first",
-    () => trackDenials(once(fail), { stack: 'Team' }),
+    () =>
+      trackDenials(
+        onceEach(() => fail()),
+        { stack: 'Team' },
+      ),
   ],
 ])('fails a command after %s, and names the action', async (_, work) => {
   expect(await run(work)).toEqual({
@@ -60,7 +63,7 @@ it.each<[string, () => unknown]>([
 })
 
 it("names the key's grant for a missing right to decrypt", async () => {
-  const { lines } = await run(() => noteDeniedAction('kms:Decrypt'))
+  const { lines } = await run(() => noteDenial('kms:Decrypt'))
   expect(lines).toEqual([expect.stringContaining('kms:Decrypt: deploy `key.grantDecrypt(role)`')])
 })
 
@@ -69,21 +72,26 @@ it.each<[string, () => unknown]>([
   ['a denied write, which its caller reports', () => fail(new DisableRuleCommand({ Name: 'Mail' }))],
   ["a denial of another account's resource", () => fail(undefined, '222')],
   ["a denial of another app's stack", () => trackDenials(fail, { stack: 'Team' })],
-  ['a denial of a read for a hint', () => readHint(fail)],
-  ['a cached denial that only hints have met', () => readHint(once(fail))],
-  ['a denial of a read that has a substitute', () => readIfAllowed(fail)],
+  ['a denial of a read for a hint', () => ignoreDenials(fail).catch(() => undefined)],
+  [
+    'a cached denial that only hints have met',
+    () => ignoreDenials(onceEach(() => fail())).catch(() => undefined),
+  ],
+  ['a denial of a read that has a substitute', () => ignoreDenials(fail).catch(goOnIfDenied)],
 ])('lets a command succeed after %s', async (_, work) => {
   expect(await run(work)).toEqual({ code: 0, lines: [] })
 })
 
 it('passes on any other error of a read that has a substitute', async () => {
-  await expect(readIfAllowed(() => fail(undefined, '111', 'ResourceNotFoundException'))).rejects.toThrow()
+  await expect(
+    ignoreDenials(() => fail(undefined, '111', 'ResourceNotFoundException')).catch(goOnIfDenied),
+  ).rejects.toThrow()
 })
 
 it("shows a step only its own denials, and keeps the command's", async () => {
   let ofStep: unknown = 'not asked'
   const { code } = await run(async () => {
-    noteDeniedAction('sqs:GetQueueUrl')
+    noteDenial('sqs:GetQueueUrl')
     ofStep = await trackDenials(() => describeDenials(isInApp))
   })
   expect([code, ofStep]).toEqual([1, undefined])

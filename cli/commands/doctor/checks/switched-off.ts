@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { GetFunctionConcurrencyCommand } from '@aws-sdk/client-lambda'
 import { HEARTBEAT } from '../../../../lib/telemetry/names.js'
 import { parseJson } from '../../../../lib/util/json.js'
-import { readHint } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { awsCommand } from '../../printed-command.js'
 import type { AwsClients } from '../../shared/aws/clients.js'
 import { outboxBuses } from '../../shared/aws/outbox-buses.js'
@@ -35,9 +35,9 @@ async function checkConcurrency(
 ): Promise<Answer[]> {
   if (!functionName) return []
   // `grantOperate` alone does not allow this call. Other checks still report what the blocked function leaves undone.
-  const limit = await readHint(() =>
+  const limit = await ignoreDenials(() =>
     lambda.send(new GetFunctionConcurrencyCommand({ FunctionName: functionName })),
-  )
+  ).catch(() => undefined)
   if (limit?.ReservedConcurrentExecutions !== 0) return []
   return [
     warning(

@@ -4,7 +4,8 @@ import { BATCH_GET_MAX_KEYS } from '../../../../lib/limits.js'
 import { backoff } from '../../../../lib/util/backoff.js'
 import { systemClock } from '../../../../lib/util/clock.js'
 import { chunk, mapConcurrently } from '../../../../lib/util/collections.js'
-import { readIfAllowed } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 
 type Item = Record<string, unknown>
@@ -45,7 +46,7 @@ export async function getItems(
   for (const part of chunk(distinct, BATCH_GET_MAX_KEYS)) {
     // A role that was written by hand may only have GetItem.
     const items =
-      (await readIfAllowed(() => getBatch(documents, table.tableName, request, part))) ??
+      (await ignoreDenials(() => getBatch(documents, table.tableName, request, part)).catch(goOnIfDenied)) ??
       (await getEach(documents, table.tableName, request, part))
     for (const item of items) found.set(idOf(item), item)
   }

@@ -10,7 +10,8 @@ import {
   type TableDescription,
 } from '@aws-sdk/client-dynamodb'
 import { chunk } from '../../../../lib/util/collections.js'
-import { readIfAllowed } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
 import { isThrottled } from './patient-reads.js'
 
 const ITEM_READ = /^(BatchGetItem|GetItem|Query|Scan)Command$/
@@ -56,7 +57,9 @@ async function createQueueIfProvisioned(
   client: DynamoDBClient,
   TableName: string,
 ): Promise<ReadQueue | undefined> {
-  const described = await readIfAllowed(() => client.send(new DescribeTableCommand({ TableName })))
+  const described = await ignoreDenials(() => client.send(new DescribeTableCommand({ TableName }))).catch(
+    goOnIfDenied,
+  )
   return described && isProvisioned(described.Table ?? {}) ? new ReadQueue() : undefined
 }
 

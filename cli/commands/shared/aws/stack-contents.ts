@@ -7,8 +7,8 @@ import { type FunctionConfiguration, GetFunctionConfigurationCommand } from '@aw
 import { paginate } from '../../../../lib/aws/paginate.js'
 import { errorName, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
-import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
-import { isDenied } from '../../errors.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied, isDenied } from '../../errors.js'
 import type { AwsClients } from './clients.js'
 
 const CONCURRENT_CALLS = 5
@@ -76,7 +76,7 @@ export class StackContents {
     const exists = ({ ResourceStatus }: StackResourceSummary): boolean => ResourceStatus !== 'DELETE_COMPLETE'
     for (const arn of this.physicalIds('AWS::CloudFormation::Stack', exists)) {
       const name = arn.split('/')[1] ?? arn
-      const child = await readIfAllowed(() => StackContents.list(this.#clients, name))
+      const child = await ignoreDenials(() => StackContents.list(this.#clients, name)).catch(goOnIfDenied)
       const below = await child?.nested()
       if (child && below) stacks.push(child, ...below.stacks)
       denied.push(...(below?.denied ?? [name]))

@@ -3,7 +3,7 @@
 // https://docs.aws.amazon.com/AWSSimpleQueueService/latest/APIReference/API_GetQueueAttributes.html
 
 import type { Clock } from '../../../../lib/util/clock.js'
-import { goOnIfDenied } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
 import type { Feedback } from '../../operation.js'
 import type { AwsClients } from './clients.js'
 import { queueCounts } from './queues.js'

@@ -1,4 +1,4 @@
-import { readHint } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { inlineCommand } from '../../printed-command.js'
 import { printable, shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
@@ -15,7 +15,9 @@ export async function consumerHints(
   outbox: OutboxResources,
   status?: string,
 ): Promise<string[]> {
-  const found = await readHint(() => findConsumers(createDeployment(clients, outbox)))
+  const found = await ignoreDenials(() => findConsumers(createDeployment(clients, outbox))).catch(
+    () => undefined,
+  )
   const { routes = [], unread = [] } = found ?? {}
   if (routes.length + unread.length === 0) return []
   const [only] = routes.length === 1 && unread.length === 0 ? routes : []

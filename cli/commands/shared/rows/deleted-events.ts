@@ -1,7 +1,7 @@
 // For the commands that read both the table and the archive: says if a part of their range is in neither any more.
 
 import { ENVIRONMENT } from '../../../../lib/environment.js'
-import { readHint } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import type { FilterOptions } from '../../filter-options.js'
 import { isoTime } from '../../text.js'
 import type { Deployment } from '../deployment/deployment.js'
@@ -18,7 +18,8 @@ export async function describeDeletedEvents(
   if (event !== undefined || (since ?? until) === undefined) return undefined
   const range = { from: Date.parse(since ?? '') || 0, to: Date.parse(until ?? '') || now }
   const periods =
-    (await readHint(() => readRetentionPeriods(deployment, now))) ?? (await assumePeriods(deployment))
+    (await ignoreDenials(() => readRetentionPeriods(deployment, now)).catch(() => undefined)) ??
+    (await assumePeriods(deployment))
   const { environment } = deployment.outbox
   const inArchive = Number(environment[ENVIRONMENT.keepArchiveSeconds]) * 1_000 || Number.POSITIVE_INFINITY
   const lifetimes = periods.map((one) =>
@@ -32,6 +33,6 @@ export async function describeDeletedEvents(
 
 /** Without a stack, or for a role that may not read its events, today's settings count for as long as the table has existed. */
 async function assumePeriods({ outbox, table }: Deployment): Promise<RetentionPeriod[]> {
-  const createdAt = (await readHint(table))?.CreationDateTime?.getTime() ?? 0
+  const createdAt = (await ignoreDenials(table).catch(() => undefined))?.CreationDateTime?.getTime() ?? 0
   return retentionPeriods({ changes: [] }, outbox).map((one) => ({ ...one, from: createdAt }))
 }

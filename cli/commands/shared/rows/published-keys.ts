@@ -5,8 +5,8 @@ import { indexPages, OwnerIndex } from '../../../../lib/store/owner-index.js'
 import { dueBy, fenceTime, type RowKey, SHARD_NAMES, shardKey } from '../../../../lib/store/row.js'
 import { scanPages } from '../../../../lib/store/scan-rows.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
-import { readIfAllowed } from '../../denied-reads.js'
-import { CliError, isDenied } from '../../errors.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { CliError, goOnIfDenied, isDenied } from '../../errors.js'
 import { isProvisioned } from '../aws/provisioned-reads.js'
 import type { Deployment } from '../deployment/deployment.js'
 import { periodsIn, type RetentionPeriod, type Span } from './retention-periods.js'
@@ -71,7 +71,7 @@ export async function findQuietUntil(
  */
 async function findPublishedShards(index: OwnerIndex, region: string): Promise<string[]> {
   const shards = SHARD_NAMES.map((name) => shardKey(OWNER.archive, region, name))
-  const entries = await readIfAllowed(() => index.all(SMALL_INDEX, () => false))
+  const entries = await ignoreDenials(() => index.all(SMALL_INDEX, () => false)).catch(goOnIfDenied)
   if (entries === undefined) return shards
   const filled = new Set(entries.map(({ shard }) => shard))
   return shards.filter((shard) => filled.has(shard))

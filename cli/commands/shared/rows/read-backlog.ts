@@ -7,7 +7,8 @@ import {
 } from '../../../../lib/store/backlog.js'
 import { OWNERS, type Owner, ownerOf } from '../../../../lib/store/layout.js'
 import type { OwnerIndex } from '../../../../lib/store/owner-index.js'
-import { readIfAllowed } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
 
 /**
  * Counts the backlog with one Scan if the index is small, and otherwise with a Query for each of up to 192 partitions.
@@ -21,7 +22,7 @@ export async function readBacklog(
   region: string,
   owners: readonly Owner[] = OWNERS,
 ): Promise<Omit<Backlog, 'empty'>> {
-  const entries = await readIfAllowed(() => index.all(MAX_SCANNED, () => false))
+  const entries = await ignoreDenials(() => index.all(MAX_SCANNED, () => false)).catch(goOnIfDenied)
   const { empty: _, ...backlog } =
     entries === undefined || findStrays(entries, region).length > 0
       ? await countBacklog(index, region, { owners })
