@@ -45,14 +45,22 @@ function attemptsFor(specifier: string, parent: string, { layered, sdk }: Places
 }
 
 /** Lets `require` and `import` find the function's layers and the AWS SDK. */
-export function findModulesAsLambdaDoes({ taskRoot, modules, sdkFolders }: RuntimeSettings): void {
+export function findModulesAsLambdaDoes({
+  taskRoot,
+  optRoot,
+  nodeVersion,
+  sdkFolders,
+}: RuntimeSettings): void {
   const urlOf = (folder: string): string => pathToFileURL(join(folder, '/')).href
   const places: Places = {
-    layered: modules && {
-      task: urlOf(realpathSync(taskRoot)),
-      opt: urlOf(modules.optRoot),
-      packages: urlOf(join(modules.optRoot, 'nodejs', `node${modules.nodeVersion}`)),
-    },
+    layered:
+      optRoot === undefined
+        ? undefined
+        : {
+            task: urlOf(realpathSync(taskRoot)),
+            opt: urlOf(optRoot),
+            packages: urlOf(join(optRoot, 'nodejs', `node${nodeVersion}`)),
+          },
     sdk: sdkFolders.map(urlOf),
   }
   hookRequire(places)

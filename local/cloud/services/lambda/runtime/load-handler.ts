@@ -2,25 +2,33 @@ import { existsSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, isAbsolute, join, relative, resolve, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { RuntimeSettings } from './runtime-message.js'
 
-export type Handler = (event: unknown, context: unknown) => unknown
+export type Handler = (event: unknown, context: unknown, callback?: Callback) => unknown
+export type Callback = (error?: unknown, result?: unknown) => void
+
+/** The last runtime that passes a callback. Later ones refuse a third parameter, even if the handler is async. */
+const LAST_WITH_CALLBACK = 22
 
 /**
  * Finds and evaluates the function's module the way Lambda's Node.js runtime does.
  * https://docs.aws.amazon.com/lambda/latest/dg/nodejs-handler.html
  */
-export async function loadHandler(taskRoot: string, handler: string): Promise<Handler> {
+export async function loadHandler({
+  taskRoot,
+  handler,
+  nodeVersion,
+}: Pick<RuntimeSettings, 'taskRoot' | 'handler' | 'nodeVersion'>): Promise<Handler> {
   const { file, path } = locate(taskRoot, handler)
   let exported = await evaluate(taskRoot, file)
   for (const name of path) exported = member(exported, name)
   if (typeof exported !== 'function') {
     throw new RuntimeError('Runtime.HandlerNotFound', `${handler} is undefined or not exported`)
   }
-  // Lambda does this from Node 24 on, even for an async handler.
-  if (exported.length > 2) {
+  if (exported.length > 2 && nodeVersion > LAST_WITH_CALLBACK) {
     throw new RuntimeError(
       'Runtime.CallbackHandlerDeprecated',
-      `${handler} has three parameters, so Lambda does not start it. Remove the callback parameter, and make the handler async`,
+      `${handler} has three parameters, so Lambda does not start it on Node ${nodeVersion}. Remove the callback parameter, and make the handler async`,
     )
   }
   return exported as Handler

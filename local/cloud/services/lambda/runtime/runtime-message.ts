@@ -2,12 +2,14 @@
 export interface RuntimeSettings {
   /** Folder of the function's code, Lambda's `/var/task`. */
   readonly taskRoot: string
-  /** Absent for a function that has no layers and runs from its asset's folder. */
-  readonly modules?: ModuleFolders
+  /** Folder of its layers, Lambda's `/opt`. Absent for a function that has no layers and runs from its asset's folder. */
+  readonly optRoot?: string
   /** Where to look for the AWS SDK that Lambda's runtime includes. A function gets a package from it if Node finds none. */
   readonly sdkFolders: readonly string[]
   /** The `Handler` property: `index.handler`, `folder/file.namespace.handler`. */
   readonly handler: string
+  /** The major version of the function's runtime, such as 26. */
+  readonly nodeVersion: number
   readonly functionName: string
   readonly functionVersion: string
   readonly memoryLimitInMB: string
@@ -21,14 +23,6 @@ export interface RuntimeSettings {
   readonly heldCalls: SharedArrayBuffer
   /** One shared Int32: how many invocations were sent to this worker. A frozen worker waits for it to change. */
   readonly invocations: SharedArrayBuffer
-}
-
-/** Where a function finds the modules that are not in its own folder. */
-export interface ModuleFolders {
-  /** Folder of its layers, Lambda's `/opt`. */
-  readonly optRoot: string
-  /** The major version of its runtime: `26`. */
-  readonly nodeVersion: string
 }
 
 /** From the service to the worker. */

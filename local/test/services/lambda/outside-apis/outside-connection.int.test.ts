@@ -250,6 +250,15 @@ it('another protocol gets a clear error and a warning, and never reaches the fak
   expect(waiting).toEqual([])
 })
 
+it('a handler with a callback waits for its answer', async () => {
+  const code = `exports.handler = (url, _context, done) =>
+    void require('https').get(url, (response) => done(null, response.resume().statusCode))`
+  const outsideApis = () => new Response(null, { status: 204 })
+  const properties = { Runtime: 'nodejs22.x' }
+  const { invoke } = await setUpFunction({ 'index.js': code }, { outsideApis, properties })
+  expect(await invoke(URL)).toBe(204)
+})
+
 it("a cloud's fake can send a webhook while the clock moves", async () => {
   const cloud = await startCloud(
     { Charge: functionResource('charge'), Webhook: functionResource('webhook') },
