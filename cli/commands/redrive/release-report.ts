@@ -1,4 +1,4 @@
-import { type FailureNote, noteId } from '../../../lib/consumer/notes/note.js'
+import type { FailureNote } from '../../../lib/consumer/notes/note.js'
 import type { Preview, Printer, Report } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { noteLines, shownNote } from '../shared/consumers/shown-note.js'
@@ -34,16 +34,17 @@ function report(plan: ReleasePlan, releases?: Releases): Report {
     return dryRun ? 'chosen' : (releases.get(note)?.outcome ?? 'left')
   }
   const whyFailed = (note: FailureNote): string | null => releases?.get(note)?.why ?? null
-  const count = (outcome: Outcome): number => notes.filter((note) => outcomeOf(note) === outcome).length
+  const events = notes.map((note) => ({ ...shownNote(note), outcome: outcomeOf(note), why: whyFailed(note) }))
+  const byOutcome = Map.groupBy(events, ({ outcome }) => outcome)
+  const count = (outcome: Outcome): number => byOutcome.get(outcome)?.length ?? 0
   const released = count(dryRun ? 'chosen' : 'released')
   const counts = { released, due: count('due'), failed: count('failed'), left: count('left') }
   const { due, failed, left } = counts
   const gaps = failingGaps(plan)
-  const events = notes.map((note) => ({ ...shownNote(note), outcome: outcomeOf(note), why: whyFailed(note) }))
 
   const lines = dryRun && released > 0 ? noteLines(chosen, now) : []
-  for (const note of notes)
-    if (outcomeOf(note) === 'failed') lines.push(printable(`failed  ${noteId(note)}  ${whyFailed(note)}`))
+  for (const { eventId, messageId, why } of byOutcome.get('failed') ?? [])
+    lines.push(printable(`failed  ${eventId ?? messageId}  ${why}`))
   for (const id of missing) lines.push(printable(`missing  ${id}  was not found among the failing events`))
   const first = dryRun ? `Dry run: ${released} would be released` : `${released} released`
   const last = left > 0 ? `, ${left} left: run it again` : ''
