@@ -33,8 +33,6 @@ export class PermanentError extends Error {
  * and at most 15 minutes. If the usual backoff is longer, the event waits for that instead. Without
  * `addConsumer`, this is an ordinary failure.
  *
- * A wait of over 30 minutes, including jitter, can raise `events-missing` although the event is still queued.
- *
  * You can subclass it. Don't wrap it in another error, because the consumer then treats it like any other.
  *
  * @example

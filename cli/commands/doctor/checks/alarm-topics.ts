@@ -14,7 +14,8 @@ import type { ConsumerContext, DoctorContext } from '../context.js'
 
 type Context = ConsumerContext & Partial<Pick<DoctorContext, 'outbox'>>
 
-const CONFIRM = 'confirm the email that AWS has sent to the subscribed address'
+const CONFIRM =
+  'confirm the email that AWS has sent to the subscribed address. SNS counts a confirmed subscription up to a minute late, so wait that long before you check again'
 
 /** Reports nothing if no alarm goes to a topic. The checks `guarantee` and `alarms` warn of that. */
 export const alarmTopics: Check<Context> = {

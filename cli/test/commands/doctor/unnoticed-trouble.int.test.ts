@@ -116,7 +116,7 @@ describe.each(['Billing', 'Depot'])('the alarm topic of %s', (stack) => {
   // biome-ignore format: one case per line is easier to scan
   it.each<[string, Answer, number, RegExp]>([
     ['a confirmed subscription', counts(1, 0), 0, /^ok \S+ has 1 confirmed subscription →/],
-    ['an unconfirmed subscription', counts(0, 1), 1, /^problem Nobody has confirmed .* → confirm the email/],
+    ['an unconfirmed subscription', counts(0, 1), 1, /^problem Nobody has confirmed .* → confirm the email.*up to a minute late/],
     ['one of each', counts(1, 1), 0, /^warning .* and 1 that nobody has confirmed → confirm the email/],
     ['a subscription that has expired', counts(0, 0), 1, /^problem .* 48 hours → .*aws sns subscribe --topic-arn arn:.*confirm the email/],
     ['no counts', attributes(''), 0, /^unknown /],
