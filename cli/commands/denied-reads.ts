@@ -7,7 +7,7 @@
 // Neither catches an error. To go on without the answer, catch it as usual.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { deniedAction, deniedKey, goOnIfDenied, isDenied } from './errors.js'
+import { boundaryAdvice, deniedAction, deniedKey, goOnIfDenied, isDenied } from './errors.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from './terminal.js'
 import { printable } from './text.js'
 
@@ -19,8 +19,15 @@ export type AppPart =
 
 type AppTest = (part: AppPart) => Promise<boolean>
 
+interface Denial {
+  readonly action: string
+  readonly part?: AppPart
+  /** What to do if no grant would help. */
+  readonly advice?: string
+}
+
 interface Notes {
-  readonly denials: Set<{ readonly action: string; readonly part?: AppPart }>
+  readonly denials: Set<Denial>
   readonly part?: AppPart
 }
 
@@ -35,10 +42,11 @@ const notes: AsyncLocalStorage<Notes> = new AsyncLocalStorage()
  * @param denial the middleware's error, or the action if AWS does not report its denial as an error
  */
 export function noteDenial(denial: Error | string): void {
+  const isError = typeof denial !== 'string'
+  if (isError && (!isDenied(denial) || isInOtherAccount(denial))) return
+  const action = isError ? (deniedAction(denial) ?? (deniedKey(denial) ? 'kms:Decrypt' : 'a read')) : denial
   const { denials, part } = notes.getStore() ?? {}
-  if (typeof denial === 'string') denials?.add({ action: denial, part })
-  else if (isDenied(denial) && !isInOtherAccount(denial))
-    denials?.add({ action: deniedAction(denial) ?? (deniedKey(denial) ? 'kms:Decrypt' : 'a read'), part })
+  denials?.add({ action, part, advice: isError ? boundaryAdvice(denial.message) : undefined })
 }
 
 /** Inside `read`, `describeDenials` sees only its own denials. They count for the caller too. */
@@ -60,7 +68,12 @@ export function onceEach<Input, Result>(
   toKey: (input: Input) => unknown = (input) => input,
 ): (input: Input) => Promise<Result> {
   const reads = new Map<unknown, () => Promise<Result>>()
-  return (input) => reads.getOrInsertComputed(toKey(input), () => shareDenials(() => read(input)))()
+  return (input) => {
+    const key = toKey(input)
+    const shared = reads.get(key) ?? shareDenials(() => read(input))
+    reads.set(key, shared)
+    return shared()
+  }
 }
 
 /** Starts the read. Each call of the result waits for it, and notes its denials for that caller. */
@@ -98,16 +111,17 @@ export async function failAfterDenials(
 export async function describeDenials(
   isInApp: AppTest,
 ): Promise<{ readonly what: string; readonly fix: string } | undefined> {
-  const found = new Set<string>()
-  for (const { action, part } of [...(notes.getStore()?.denials ?? [])])
+  const found = new Map<string, Denial['advice']>()
+  for (const { action, part, advice } of [...(notes.getStore()?.denials ?? [])])
     if (!found.has(action) && (part === undefined || (await ignoreDenials(() => isInApp(part)))))
-      found.add(action)
+      found.set(action, advice)
   if (found.size === 0) return undefined
-  const actions = [...found].sort()
-  const fixes = new Set(actions.map((action) => (action.startsWith('kms:') ? KEY_GRANT : GRANTS)))
+  const actions = [...found.keys()].sort()
+  const toDeploy = (action: string): string => `deploy ${action.startsWith('kms:') ? KEY_GRANT : GRANTS}`
+  const fixes = new Set(actions.map((action) => found.get(action) ?? toDeploy(action)))
   return {
     what: `Not everything in this app was checked, because you lack permission for ${actions.join(', ')}`,
-    fix: `deploy ${[...fixes].join(', and ')}; see docs/reference/permissions.md`,
+    fix: `${[...fixes].join(', and ')}; see docs/reference/permissions.md`,
   }
 }
 

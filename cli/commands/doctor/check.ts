@@ -1,4 +1,4 @@
-import { deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
+import { boundaryAdvice, deniedAction, deniedKey, errorLine, isDenied } from '../errors.js'
 import type { OperateOptions } from '../options.js'
 import { inlineCommand } from '../printed-command.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -76,5 +76,8 @@ export function unanswered(error: unknown, options: OperateOptions): Answer {
   const key = deniedKey(error)
   if (key !== undefined) return unknown(`You lack permission for ${key.what}`, key.fix)
   const action = deniedAction(error) ?? 'the action behind this check'
-  return unknown(`You lack permission for ${action}`, `add ${action} to your role`)
+  return unknown(
+    `You lack permission for ${action}`,
+    boundaryAdvice(String(error)) ?? `add ${action} to your role`,
+  )
 }

@@ -8,8 +8,9 @@ import {
   onceEach,
   trackDenials,
 } from '../../commands/denied-reads.js'
-import { goOnIfDenied } from '../../commands/errors.js'
+import { errorLine, goOnIfDenied } from '../../commands/errors.js'
 import { withCallNames } from '../../commands/shared/aws/clients.js'
+import { explainReadError } from '../../commands/shared/deployment/consumer.js'
 import type { ExitCode } from '../../commands/terminal.js'
 
 /** Sends a command through the middleware. The call fails, and nothing leaves the process. */
@@ -65,6 +66,19 @@ it.each<[string, () => unknown]>([
 it("names the key's grant for a missing right to decrypt", async () => {
   const { lines } = await run(() => noteDenial('kms:Decrypt'))
   expect(lines).toEqual([expect.stringContaining('kms:Decrypt: deploy `key.grantDecrypt(role)`')])
+})
+
+it.each([
+  ['events:ListRules', 'because no permissions boundary allows the events:ListRules action'],
+  ['kms:Decrypt', 'with an explicit deny in a permissions boundary'],
+])('suggests no grant if %s is denied %s', async (action, cause) => {
+  const message = `User: ada is not authorized to perform: ${action} on resource: * ${cause}`
+  const error = Object.assign(new Error(message), { name: 'AccessDeniedException' })
+  const { lines } = await run(() => noteDenial(error))
+  for (const line of [lines[0], errorLine(error, {}), explainReadError(error, {})]) {
+    expect(line).toContain(": allow that action in the role's permissions boundary")
+    expect(line).not.toContain('deploy')
+  }
 })
 
 it.each<[string, () => unknown]>([

@@ -1,7 +1,7 @@
 import { BatchGetCommand, GetCommand, QueryCommand } from '@aws-sdk/lib-dynamodb'
 import { ATTRIBUTE, OWNER_INDEX, PARTITION_PREFIX } from '../../../../lib/store/layout.js'
 import { keyAttributes, rowKey } from '../../../../lib/store/row.js'
-import { isDenied } from '../../errors.js'
+import { boundaryAdvice, isDenied } from '../../errors.js'
 import { ownMetric, readMetrics } from '../../shared/aws/metrics.js'
 import { type Answer, type Check, ok, unknown } from '../check.js'
 import type { DoctorContext } from '../context.js'
@@ -40,7 +40,12 @@ export const permissions: Check = {
       } catch (error) {
         // The other checks report all other errors.
         if (isDenied(error))
-          denied.push(unknown(`You lack permission for ${action}`, `add ${action} to your role`))
+          denied.push(
+            unknown(
+              `You lack permission for ${action}`,
+              boundaryAdvice(String(error)) ?? `add ${action} to your role`,
+            ),
+          )
       }
     return denied.length > 0 ? denied : ok(`${await context.clients.caller()} has all read permissions`)
   },

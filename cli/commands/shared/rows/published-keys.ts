@@ -6,7 +6,7 @@ import { dueBy, fenceTime, type RowKey, SHARD_NAMES, shardKey } from '../../../.
 import { scanPages } from '../../../../lib/store/scan-rows.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { ignoreDenials } from '../../denied-reads.js'
-import { CliError, goOnIfDenied, isDenied } from '../../errors.js'
+import { boundaryAdvice, CliError, goOnIfDenied, isDenied } from '../../errors.js'
 import { isProvisioned } from '../aws/provisioned-reads.js'
 import type { Deployment } from '../deployment/deployment.js'
 import { periodsIn, type RetentionPeriod, type Span } from './retention-periods.js'
@@ -103,8 +103,12 @@ export async function* keysInTable(
     }
   } catch (error) {
     if (!isDenied(error)) throw error
+    const denied = `You are not allowed to scan the keys of table ${outbox.tableName}`
+    const advice = boundaryAdvice(String(error))
     throw new CliError(
-      `You are not allowed to scan the keys of table ${outbox.tableName}. Give your role \`outbox.grantOnCall\`, or \`outbox.grantVerify\` if it only verifies`,
+      advice === undefined
+        ? `${denied}. Give your role \`outbox.grantOnCall\`, or \`outbox.grantVerify\` if it only verifies`
+        : `${denied}: ${advice}`,
     )
   }
 }
