@@ -32,7 +32,8 @@ It exits with 1 if something failed, if it refused or stopped early, if it was d
 | \`pause\`, \`resume\` | AWS does not report the new state of an event source mapping or schedule within five minutes |
 | \`resume\` | the pause outlasted the consumer's queue; the consumer is still started |
 | \`replay\` | an event failed, even with \`--skip-failing\` |
-| \`replay --to\` | without \`--subscribed\`, the consumer has already handled every event of \`--event\` or \`--aggregate\` |
+| \`replay --to\` | the consumer has already handled every event of \`--event\` or \`--aggregate\` |
+| \`replay --again\` | the consumer handled nothing in the range, the row of such an event is gone, or every \`--event\` has run again already |
 | \`replay\`, \`archive\` | events of the range may have expired; the command first does what it can |
 | \`recover\` | it could not bring everything back |
 | \`takeover\` | the Region in \`--from\` has no events to take over |

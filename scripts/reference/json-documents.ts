@@ -155,8 +155,8 @@ export const JSON_DOCUMENTS: Readonly<Record<string, JsonDocument>> = {
         'id, outbox, state, reason, from, to, by, resumedBy, startedAt, updatedAt, reached, sent, failed, failedEvents, denied, malformed, duplicates, unpublished, unreadObjects',
     },
     notes: [
-      '`unreadObjects` counts archive objects with a wrong name. If `--subscribed` left events out, `leftOut` counts them as `unwanted`, `handled`, `dropped`, `skipped`, `maybeHandled` or `maybeUnwanted`.',
-      "With `--to` alone, `alreadyHandled` counts this run's events that the inbox skips, if there are any. `sent` includes them.",
+      '`unreadObjects` counts archive objects with a wrong name. If `--to` left events out, `leftOut` counts them as `unwanted`, `handled`, `dropped`, `skipped`, `maybeHandled` or `maybeUnwanted`.',
+      'With `--again`, `leftOut.ranAgain` counts the second runs that have succeeded, and `leftOut.triedAgain` the outside effects that were tried without success so far.',
     ],
   },
   'replay --history': { fields: { document: 'replays, unreadable, hasMore' } },
