@@ -3,7 +3,7 @@ import type { Transaction } from 'serverless-outbox'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
 
 export { dayStarted } from '../../consumer-page-events.js'
-export { reminderDue } from '../../guide-shop-events.js'
+export { reminderDue, reminderDue as trialEnded } from '../../guide-shop-events.js'
 
 export declare const outbox: TransactionalOutbox
 export declare const tx: Transaction
