@@ -1,5 +1,4 @@
 import type { Stage } from 'aws-cdk-lib'
-import type { ManagedPolicy } from 'aws-cdk-lib/aws-iam'
 import type { Queue } from 'aws-cdk-lib/aws-sqs'
 import type { CodePipeline, CodePipelineSource } from 'aws-cdk-lib/pipelines'
 import type { TransactionalOutbox } from 'serverless-outbox/cdk'
@@ -9,7 +8,6 @@ export { NodejsFunction } from 'aws-cdk-lib/aws-lambda-nodejs'
 export { shipping } from './guide/07-deploy.js'
 export { topic } from './operations.js'
 export declare const outbox: TransactionalOutbox
-export declare const boundary: ManagedPolicy
 export { CfnOutput, Stack } from 'aws-cdk-lib'
 export { EventBus, Rule } from 'aws-cdk-lib/aws-events'
 export { EventBus as EventBusTarget } from 'aws-cdk-lib/aws-events-targets'
