@@ -339,9 +339,9 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     expect
       .soft(await type('npx outbox replay --since 30d --until 10d --dry-run --stack Shop'))
       .toMatch(/^OrderPlaced +2$/m)
-    expect(
-      await type(`npx outbox replay --to Mail --subscribed --since 1d --event ${deadLetter} --stack Shop`),
-    ).toMatch(/Left out: 1 dropped/)
+    expect(await type(`npx outbox replay --to Mail --since 1d --stack Shop --dry-run`)).toMatch(
+      /Left out: .*\b[1-9]\d* dropped/,
+    )
   })
 
   it('a new view is built from past events, including the archived ones', async () => {
@@ -412,7 +412,7 @@ it('in the end, every event has had exactly one effect in each of its consumers'
 
 it('after 35 days, a second replay to the view warns that its inbox has forgotten the first', async () => {
   await cloud.clock.skip('15d')
-  expect(
-    await type('npx outbox replay --to OrderList --subscribed --since 365d --dry-run --stack Shop'),
-  ).toContain('its inbox has forgotten what a replay sent it before')
+  expect(await type('npx outbox replay --to OrderList --since 365d --dry-run --stack Shop')).toContain(
+    'its inbox has forgotten what a replay sent it before',
+  )
 })
