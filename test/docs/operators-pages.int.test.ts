@@ -24,12 +24,12 @@ const OPERATOR_COMMAND =
   /^npx outbox (?!local\b|accept |contracts |replay --resume |recover |doctor --stack )/
 
 /**
- * A stack without an outbox, a missing event, a handler's dead letter, a consumer on another bus, and a stopped aggregate.
- * These run in foreign-consumers.int.test.ts, verify.busy.int.test.ts, test/operations/no-alarm.int.test.ts,
- * forwarded-bus.int.test.ts and skipping-gaps.int.test.ts.
+ * A stack without an outbox, a missing event, a handler's dead letter, a consumer on another bus, a stopped aggregate,
+ * and a bad release. These run in foreign-consumers.int.test.ts, verify.busy.int.test.ts, test/operations/no-alarm.int.test.ts,
+ * forwarded-bus.int.test.ts, skipping-gaps.int.test.ts and runbook-questions.int.test.ts.
  */
 const NEEDS_OTHER_STATE =
-  / --stack Depot| drop \S+ --consumer \S+ --aggregate | > letter\.json$| Invoices --consumer-stack Billing | OrderList (--to 1 --back|--aggregate) /
+  / --stack Depot| drop \S+ --consumer \S+ --aggregate | > letter\.json$| Invoices --consumer-stack Billing | OrderList (--to 1 --back|--aggregate) | --again /
 
 /** These pages need a different state. Their commands run in the tutorial's test, test/operations, test/recipes and cli/test/commands/erase. */
 const PAGES_WITH_OTHER_TESTS = [

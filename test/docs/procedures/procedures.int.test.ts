@@ -339,7 +339,7 @@ describe('with a retry, a dead letter and reminders waiting', () => {
     expect
       .soft(await type('npx outbox replay --since 30d --until 10d --dry-run --stack Shop'))
       .toMatch(/^OrderPlaced +2$/m)
-    expect(await type(`npx outbox replay --to Mail --since 1d --stack Shop --dry-run`)).toMatch(
+    expect(await type('npx outbox replay --to Mail --since 1d --dry-run --stack Shop')).toMatch(
       /Left out: .*\b[1-9]\d* dropped/,
     )
   })
