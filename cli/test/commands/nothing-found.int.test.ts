@@ -166,8 +166,10 @@ it.each([
   ['--dry-run', /^all +1$/m],
   ['--yes', /done: 1 sent/],
 ])('a replay with %s that has an event to send does not advise another stack', async (flag, result) => {
+  const { text: listed } = await outbox('list --status published --aggregate Order/Stock --stack Stock')
+  const [eventId] = /\b[0-9a-f]{8}-[0-9a-f-]{27}\b/.exec(listed) ?? []
   const { code, text, last } = await outbox(
-    `replay --since 1h --to Tracking ${flag} --consumer-stack Stock --stack Stock`,
+    `replay --event ${eventId} --to Tracking ${flag} --consumer-stack Stock --stack Stock`,
   )
   expect(text).toMatch(result)
   expect(last).toBe("Tracking has no rule or subscriber for this outbox's sources on this outbox's bus")

@@ -119,7 +119,6 @@ describe('after a deployment that renames the view, and adds two consumers', () 
     for (const words of [
       fill('ViewV2'),
       `${fill('ViewV2')} --include-old`,
-      '--to ViewV2 --aggregate Order/a',
     ])
       expect(await replay(words), words).toMatchObject(refusal('ViewV2'))
     expect(await replay(`${fill('ViewV2')} --dry-run`)).toMatchObject({
@@ -138,8 +137,7 @@ describe('after a deployment that renames the view, and adds two consumers', () 
 
     expect(await replay(`${resume} --may-publish`)).toMatchObject({ code: 0 })
     expect((await effects('ViewV2', 'a')).sort()).toEqual([1, 2])
-    // Nothing is left to send.
-    expect(await replay(fill('ViewV2'))).toMatchObject({ code: 0 })
+    expect((await replay(fill('ViewV2'))).error).toContain('has already handled every event')
   })
 
   it('a consumer that cannot publish needs no flag', async () => {

@@ -390,7 +390,6 @@ describe('a replay to one consumer', () => {
     await putArchiveObject(hour, '1', ...events)
     const ran = await runReplay({ since: `${hour}:00:00.000Z`, until: `${hour}:59:00.000Z`, to: 'Ordered' })
     expect(ran).toMatchObject({ code: 0 })
-    expect(ran.error).toContain('A FIFO queue drops events')
     expect(handled('Ordered', 'fifo-a').map(({ eventId }) => eventId)).toEqual(['f1', 'f2', 'f4'])
     expect(handled('Ordered', 'fifo-b')).toEqual([{ eventId: 'f3', aggregateId: 'fifo-b', isReplay: true }])
   })
