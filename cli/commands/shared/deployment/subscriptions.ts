@@ -21,14 +21,14 @@ import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { StackHistories } from './stack-histories.js'
 import { type PageLimit, parseStackName, type StackHistory } from './stack-history.js'
 import { isWorthReporting } from './stacks-to-search.js'
+import { buildSubscription } from './subscription-periods.js'
 import {
-  buildSubscription,
   buildTimeline,
   type DeployedConsumer,
   listDeployedConsumers,
   listensToOutbox,
   type Timeline,
-} from './subscription-periods.js'
+} from './timeline.js'
 import { findUnreadInApp, type UnreadPart } from './unread-in-app.js'
 
 interface SubscriptionSearch {

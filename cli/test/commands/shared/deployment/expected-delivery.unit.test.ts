@@ -10,10 +10,8 @@ import {
   findRelease,
   wantsNow,
 } from '../../../../commands/shared/deployment/expected-delivery.js'
-import {
-  buildSubscription,
-  buildTimeline,
-} from '../../../../commands/shared/deployment/subscription-periods.js'
+import { buildSubscription } from '../../../../commands/shared/deployment/subscription-periods.js'
+import { buildTimeline } from '../../../../commands/shared/deployment/timeline.js'
 
 const QUEUE = 'arn:aws:sqs:eu-west-1:111122223333:mail'
 const CUSTOM_BUS = 'arn:aws:events:eu-west-1:111122223333:event-busv2/shop/1'
