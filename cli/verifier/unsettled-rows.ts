@@ -36,7 +36,7 @@ const REREADING_MS = 10 * 60_000
 type Pages = AsyncGenerator<readonly PublishedEvent[]>
 
 /** Times are milliseconds since the epoch. */
-interface Plan {
+export interface Plan {
   readonly open: readonly OpenEvent[]
   /** The rows from here to `newSince` are read again, if there is time. */
   readonly since: number
