@@ -6,8 +6,9 @@ import { shellWord } from '../text.js'
 import type { CheckedConsumer, UncheckedConsumer } from './checked-consumers.js'
 import type { CheckedEvent } from './checked-event.js'
 import type { ReconciledConsumer } from './reconciler.js'
-import { chooseWording, describeReason } from './unknown-reasons.js'
-import { type ConsumerResult, type ListedEvent, NO_EVENTS } from './verification.js'
+import type { EventGroup } from './tally.js'
+import { chooseWording, describeReason, type UnknownReason } from './unknown-reasons.js'
+import { type ConsumerResult, type ListedEvent, NO_EVENTS, type UnknownEvents } from './verification.js'
 
 export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult {
   const { consumer, tally, missing, lostAtLeast } = reconciled
@@ -17,19 +18,13 @@ export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult
     counts: tally.counts,
     missing: missing.map(({ event }) => toListedEvent(event)),
     lostAtLeast,
-    unknown: [...tally.unknown.values()].map((group) => ({
-      code: group.code,
-      reason: describeReason(group),
-      next: chooseWording(group).next,
-      events: group.events,
-      eventIds: group.examples.map(({ eventId }) => eventId),
-    })),
+    unknown: [...tally.unknown.values()].map(toUnknownEvents),
     earlier: [...tally.earlier].map(([type, group]) => ({
       type,
       events: group.events,
       first: new Date(group.from).toISOString(),
       last: new Date(group.to).toISOString(),
-      examples: group.examples.map(toListedEvent),
+      examples: group.oldest.list().map(toListedEvent),
       replay: tally.isSafeToReplay(type, group) ? replayCommand(reconciled, group, type) : null,
     })),
     withFormerEffects: tally.withFormerEffects,
@@ -45,6 +40,18 @@ export function toFailedResult(failure: UncheckedConsumer): ConsumerResult {
     unknown: [],
     earlier: [],
     withFormerEffects: 0,
+  }
+}
+
+function toUnknownEvents(group: EventGroup & UnknownReason): UnknownEvents {
+  const entries = group.oldest.list().map(toListedEvent)
+  return {
+    code: group.code,
+    reason: describeReason(group),
+    next: chooseWording(group).next,
+    events: group.events,
+    entries,
+    eventIds: entries.map(({ eventId }) => eventId),
   }
 }
 

@@ -72,7 +72,9 @@ export interface UnknownEvents {
   /** What to do about it. */
   readonly next: string
   readonly events: number
-  /** The first few. */
+  /** The oldest 50,000, oldest first. */
+  readonly entries: readonly ListedEvent[]
+  /** The IDs of `entries`. */
   readonly eventIds: readonly string[]
 }
 

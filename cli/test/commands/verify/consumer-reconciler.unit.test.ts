@@ -58,10 +58,7 @@ async function reconcile(
   return {
     nextSteps: Object.fromEntries(unknown.map(({ code, next }) => [code, next])),
     counts: tally.counts,
-    unknown: [...tally.unknown.values()].map((group) => ({
-      ...group,
-      eventIds: group.examples.map(({ eventId }) => eventId),
-    })),
+    unknown,
     missing: missing.map(({ event }) => event.eventId),
     lostAtLeast,
     waited: elapsed(),
@@ -87,6 +84,21 @@ it('lists no undelivered event if a known loss explains the ages', async () => {
   const events = ['a', 'b', 'known'].map((id) => eventOf(id))
   const world = { known: ['known'], queued: () => 9, backlog: { undelivered: 2 }, cutoff: START }
   expect(await reconcile(events, world)).toMatchObject({ missing: ['known'] })
+})
+
+it('lists every unknown event with its aggregate, oldest first', async () => {
+  const events = Array.from({ length: 30 }, (_, at) => eventOf(`e${at}`, HOUR + at))
+  const [{ entries, eventIds }] = (await reconcile(events, { queued: () => 30 })).unknown
+  expect(eventIds).toEqual(events.map(({ event }) => event.eventId).reverse())
+  expect(entries.map(({ aggregateId }) => aggregateId)).toEqual(eventIds)
+  expect(entries[29]).toEqual({
+    eventId: 'e0',
+    type: 'Placed',
+    aggregateType: 'Order',
+    aggregateId: 'e0',
+    aggregateVersion: null,
+    publishedAt: new Date(START - HOUR).toISOString(),
+  })
 })
 
 it('waits for a new event before it calls it missing', async () => {
