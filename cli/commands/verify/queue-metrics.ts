@@ -7,6 +7,7 @@
 import { CONSUMER_METRIC } from '../../../lib/telemetry/names.js'
 import {
   type Datapoint,
+  type Metric,
   ownMetric,
   queueMetric,
   readMetrics,
@@ -30,22 +31,25 @@ export interface QueueMetrics {
   readonly hasReceives: boolean
 }
 
-/** @throws the SDK's error */
+/**
+ * @param formerQueueArns the queues that the consumer had before. Its own metrics count their messages too.
+ * @throws the SDK's error
+ */
 export async function readQueueMetrics(
   { clients, clock }: VerifyContext,
   { name, queueUrl, isFifo }: Pick<Consumer, 'name' | 'queueUrl' | 'isFifo'>,
   span: Span,
+  formerQueueArns: readonly string[] = [],
 ): Promise<QueueMetrics> {
   const period = shortestPeriod(span.from, clock.now())
   const [from, to] = [Math.floor(span.from / period) * period, Math.min(span.to, clock.now())]
   if (from > to) return { hasReports: false, hasUnreported: false, hasReceives: false }
-  const queue = queueName(queueUrl)
+  const range = { from: from - period, to: to + period, period }
   const { received, deleted, handled, duplicate, ignored, held, failed, dead } = await readMetrics(
     clients,
-    { from: from - period, to: to + period, period },
+    range,
     {
-      received: queueMetric(queue, 'NumberOfMessagesReceived', 'Sum'),
-      deleted: queueMetric(queue, 'NumberOfMessagesDeleted', 'Sum'),
+      ...trafficMetrics(queueUrl),
       handled: ownMetric(name, CONSUMER_METRIC.handled, 'Sum'),
       duplicate: ownMetric(name, CONSUMER_METRIC.duplicate, 'Sum'),
       ignored: ownMetric(name, CONSUMER_METRIC.ignored, 'Sum'),
@@ -54,6 +58,11 @@ export async function readQueueMetrics(
       dead: ownMetric(name, CONSUMER_METRIC.deadLetters, 'Sum'),
     },
   )
+  for (const arn of formerQueueArns) {
+    const former = await readMetrics(clients, range, trafficMetrics(arn))
+    received.push(...former.received)
+    deleted.push(...former.deleted)
+  }
   const done = [...handled, ...duplicate, ...ignored]
   const stayed = [...held, ...failed].map(({ at, value }) => ({
     at,
@@ -67,6 +76,14 @@ export async function readQueueMetrics(
     countUnreported(receives, [...done, ...stayed], period) > 0 &&
     countUnreported(deletions, [...done, ...dead], period) > 0
   return { hasReports: done.length + stayed.length > 0, hasUnreported, hasReceives: sumValues(receives) > 0 }
+}
+
+/** @param queue its URL or ARN */
+function trafficMetrics(queue: string): Record<'received' | 'deleted', Metric> {
+  return {
+    received: queueMetric(queueName(queue), 'NumberOfMessagesReceived', 'Sum'),
+    deleted: queueMetric(queueName(queue), 'NumberOfMessagesDeleted', 'Sum'),
+  }
 }
 
 /** What is left of SQS's counts once each report has explained one. The two can be a period apart. */

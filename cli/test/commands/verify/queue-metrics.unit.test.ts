@@ -46,6 +46,20 @@ it.each<[string, Record<string, number[]>, boolean, boolean?]>([
   })
 })
 
+it('sees that other code took a message from a queue that was replaced since', async () => {
+  const send = async ({ input }: GetMetricDataCommand) => ({
+    MetricDataResults: input.MetricDataQueries?.filter(
+      ({ MetricStat }) => MetricStat?.Metric?.Dimensions?.[0]?.Value === 'Old',
+    ).map(({ Id }) => ({ Id, Values: [1], Timestamps: [new Date(60_000)] })),
+  })
+  const context = { clients: { cloudWatch: { send } }, clock: { now: () => 170_000 } }
+  const consumer = { name: 'Mail', queueUrl: 'http://127.0.0.1/111122223333/Mail', isFifo: false }
+  const former = ['arn:aws:sqs:eu-west-1:111122223333:Old']
+  expect(
+    await readQueueMetrics(context as never, consumer, { from: 61_000, to: 170_000 }, former),
+  ).toMatchObject({ hasUnreported: true, hasReceives: true })
+})
+
 it.each([
   [13, 60],
   [20, 300],

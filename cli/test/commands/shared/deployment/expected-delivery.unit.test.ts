@@ -387,11 +387,29 @@ describe('the inbox', () => {
     expect(expectations('A', [207, 210])).toEqual(['maybe inboxChanged', 'expected'])
   })
 
-  it('proves nothing from before a move to another stack', async () => {
-    const former = [
-      handler(['A'], { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: 'old' }),
-      rule(['A'], {}, { Targets: [{ Arn: 'old' }] }),
-    ]
+  /** The consumer's function and rule, while it had another queue. */
+  const onQueue = (Arn: string, more: object = {}) => [
+    handler(['A'], { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: Arn, ...more }),
+    rule(['A'], {}, { Targets: [{ Arn }] }),
+  ]
+
+  it('proves a loss from before its queue was replaced', async () => {
+    const { expectations, subscription } = await setUp([[20, onQueue('old')], FIRST])
+    expect(expectations('A', [40, 105, 110])).toEqual(['expected', 'expected', 'expected'])
+    expect(subscription.formerQueues).toEqual([{ arn: 'old', hadOwnMapping: false }])
+  })
+
+  it("knows that a replaced queue was the app's own", async () => {
+    const own = { OUTBOX_PARTIAL_RESPONSES_QUEUE_ARN: undefined, OUTBOX_CONSUMER_QUEUE_ARN: 'old' }
+    const { subscription } = await setUp([[20, onQueue('old', own)], FIRST])
+    expect(subscription.formerQueues).toEqual([{ arn: 'old', hadOwnMapping: true }])
+  })
+
+  it.each([
+    ['inbox', 'expected'],
+    ['another', 'maybe inboxChanged'],
+  ])('after a move to another stack, judges the events of the table %s as %s', async (table, before) => {
+    const former = onQueue('old', { OUTBOX_INBOX_TABLE_NAME: table })
     const { expectations } = await setUp(
       [
         [20, former],
@@ -399,7 +417,20 @@ describe('the inbox', () => {
       ],
       [FIRST],
     )
-    expect(expectations('A', [40, 80, 110])).toEqual(['maybe inboxChanged', 'earlier', 'expected'])
+    expect(expectations('A', [40, 80, 110])).toEqual([before, 'earlier', 'expected'])
+  })
+
+  it('is not changed by the deployments of a namesake in another stack', async () => {
+    const namesake = onQueue('theirs', { OUTBOX_INBOX_TABLE_NAME: 'theirs' })
+    const { expectations, subscription } = await setUp(
+      [FIRST],
+      [
+        [20, namesake],
+        [200, namesake],
+      ],
+    )
+    expect(expectations('A', [40, 150])).toEqual(['maybe inboxChanged', 'expected'])
+    expect(subscription.formerQueues).toEqual([])
   })
 
   it('remembers only as long as its shortest setting in the range', async () => {
