@@ -237,9 +237,17 @@ function noRecordsWarning(type: string): string {
 function planLines({ consumer, missing, tally }: ReconciledConsumer): string[] {
   const types = new Set(missing.map(({ event }) => event.type))
   const late = missing.filter(({ verdict }) => verdict.kind === 'outstanding' && verdict.isOvertaken).length
+  const tried = missing.filter(
+    ({ record }) => record.kind === 'started' || (record.kind === 'absent' && record.endedTries),
+  ).length
   return [
     `This sends ${plural(missing.length, 'event')} to the queue of ${consumer.name}, oldest first.`,
     ...[...types].filter((type) => !tally.handledTypes.has(type)).map(noRecordsWarning),
+    ...(tried === 0
+      ? []
+      : [
+          `  The consumer has tried ${tried} of them before, so their effects may have happened. Its handler gets \`wasTried\`.`,
+        ]),
     ...(late === 0
       ? []
       : [`  The consumer has moved past ${late} of them, so its handler gets those with the order \`old\`.`]),
