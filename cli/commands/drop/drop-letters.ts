@@ -1,7 +1,7 @@
 import { PutCommand } from '@aws-sdk/lib-dynamodb'
 import { parseSources } from '../../../lib/environment.js'
 import { CliError } from '../errors.js'
-import type { Operation, Printer, Report } from '../operation.js'
+import type { Operation, Preview, Printer, Report } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import { matching, missingIds, unseenMatches } from '../shared/consumers/choose-letters.js'
 import type { DeadLetters, Survey } from '../shared/consumers/dead-letters.js'
@@ -18,7 +18,8 @@ import { removeInRounds } from '../shared/consumers/rounds.js'
 import type { Scope } from '../shared/deployment/deployment.js'
 import { putDropRecord } from '../shared/events/drop-records.js'
 import { explainLetters } from '../shared/selection/explain-letters.js'
-import { shellWord } from '../text.js'
+import { printable, shellWord } from '../text.js'
+import { dropTimers, findFormerTypes } from './dropped-timers.js'
 import { LostEvents, type LostSelection } from './lost-events.js'
 import { type NeededSkip, neededSkips, skipLines } from './needed-skips.js'
 import type { DropOptions } from './options.js'
@@ -31,6 +32,8 @@ interface Refusals {
 interface ChosenDrops extends ChosenLetters, Refusals {
   readonly isForeign: boolean
   readonly isRecorded: boolean
+  /** The types that the consumer no longer takes, and whose timers are given up. */
+  readonly timerTypes: readonly string[]
   /** The outbox's sources. Empty if they are not known. */
   readonly sources: readonly string[]
 }
@@ -46,7 +49,8 @@ const WITHOUT_ROWS: Pick<LostEvents, 'find'> = {
 
 /**
  * Discards a consumer's dead letters, each after its record is written. It leaves those that its plan did not have.
- * With `--aggregate`, an ID can also name a lost event. A stack without an outbox has no table for the records.
+ * With `--aggregate`, an ID can also name a lost event. `--type` can also give up a former type's timers.
+ * A stack without an outbox has no table for the records.
  */
 export function dropLetters(
   source: DeadLetters,
@@ -57,7 +61,8 @@ export function dropLetters(
   const { clients, consumer, clock } = source
   const { outbox } = scope
   const isForeign = consumer.foreignStack !== undefined
-  const lostEvents = outbox === undefined || isForeign ? WITHOUT_ROWS : new LostEvents(source, scope, options)
+  const publisher = outbox === undefined || isForeign ? undefined : scope
+  const lostEvents = publisher === undefined ? WITHOUT_ROWS : new LostEvents(source, publisher, options)
   const search = { ids, filters: options, withNeighbours: consumer.hasHold }
   const select = (letters: readonly Letter[]): Letter[] => matching(letters, ids, options)
   const planOf = (seen: Survey, found: readonly Letter[]): Plan => ({
@@ -96,15 +101,19 @@ export function dropLetters(
         refusals,
         isForeign,
         isRecorded: outbox !== undefined,
+        timerTypes: publisher === undefined ? [] : await findFormerTypes(source, publisher, options),
         sources: parseSources(outbox?.environment ?? {}),
       }
     },
-    explain: ({ survey, plan }) =>
-      plan.lost?.length ? { hints: [] } : explainLetters(consumer.name, survey, ids, options),
-    apply: async ({ survey, plan, lookedAt, refusals }, { isInterrupted, progress }) => {
+    explain: ({ survey, plan, timerTypes }) =>
+      plan.lost?.length || timerTypes.length > 0
+        ? { hints: [] }
+        : explainLetters(consumer.name, survey, ids, options),
+    apply: async ({ survey, plan, lookedAt, refusals, timerTypes }, { isInterrupted, progress }) => {
       const lostIds = (plan.lost ?? []).map(({ shown }) => shown.eventId)
-      if (plan.chosen.length + lostIds.length === 0) return { plan, refusals }
+      if (plan.chosen.length + lostIds.length + timerTypes.length === 0) return { plan, refusals }
       const droppedBy = await clients.caller()
+      if (publisher !== undefined) await dropTimers(source, publisher, timerTypes, droppedBy)
       // The consumer may have handled one of them while the user was asked.
       const recorded = await lostEvents.find(lostIds, (event) => record(event, droppedBy))
       const removal = new Removal(source, {
@@ -153,9 +162,10 @@ export function droppedPrinter(options: DropOptions): Printer<ChosenDrops, Dropp
   return {
     ...printer,
     intro: (chosen) => [...introLines(chosen), ...sourceWarnings(chosen)],
-    dryRun: (chosen) => addRefusals(printer.dryRun(chosen), chosen),
+    dryRun: (chosen) => addTimers(addRefusals(printer.dryRun(chosen), chosen), chosen, 'would be dropped'),
+    preview: (chosen) => askAboutTimers(printer.preview(chosen), chosen),
     result: ({ skips = [], ...removed }, chosen) => {
-      const report = addRefusals(printer.result(removed, chosen), removed)
+      const report = addTimers(addRefusals(printer.result(removed, chosen), removed), chosen, 'are dropped')
       const { json, hints = [] } = report
       return {
         ...report,
@@ -188,6 +198,32 @@ function sourceWarnings({ plan, sources, consumer }: ChosenDrops): string[] {
       "that outbox's stack, or its `verify --resend` brings them back. For each one that you have already dropped here, " +
       `run ${inlineCommand(repair, {})}, with that outbox's stack, profile and Region.`,
   )
+}
+
+function describeTimers({ consumer, timerTypes }: ChosenDrops): string {
+  return printable(`timers of ${timerTypes.join(' and ')} that were written for ${consumer}`)
+}
+
+function askAboutTimers(letters: Preview | undefined, chosen: ChosenDrops): Preview | undefined {
+  if (chosen.timerTypes.length === 0 || (letters && 'refusal' in letters)) return letters
+  const timers = `all ${describeTimers(chosen)}`
+  return {
+    lines: [
+      ...(letters?.lines ?? []),
+      'Dropping timers only writes a record, so that `verify` neither reports nor resends them. That includes those that are still scheduled.',
+    ],
+    question: letters === undefined ? `Drop ${timers} for good` : `${letters.question}, and ${timers}`,
+  }
+}
+
+function addTimers(report: Report, chosen: ChosenDrops, outcome: string): Report {
+  const { timerTypes } = chosen
+  if (timerTypes.length === 0) return report
+  return {
+    ...report,
+    json: { ...report.json, timerTypes },
+    lines: [...report.lines, `All ${describeTimers(chosen)} ${outcome}.`],
+  }
 }
 
 function addRefusals(report: Report, { refusals }: Refusals): Report {

@@ -11,6 +11,14 @@ export interface CheckedEvent extends EventFacts, Aggregate {
   readonly type: string
   readonly publishedAt: number
   readonly mayBeForeign?: boolean
+  /** Only for a timer that was sent while nobody took its type (`stranded-timers.ts`). Times are milliseconds since the epoch. */
+  readonly stranded?: {
+    readonly writtenAt: number
+    /** The consumers that must all have dropped its type, before it counts as dropped. */
+    readonly writtenFor: readonly string[]
+    /** When the consumer took its type afterwards, if it has. No code of that consumer saw the timer before. */
+    readonly takenAt?: number
+  }
 }
 
 export function toCheckedEvent(row: PublishedEvent): CheckedEvent {

@@ -87,7 +87,7 @@ export class ConsumerReconciler {
     const lost = new Set(this.#findLoss(round).missing.map(({ event }) => event))
     if (lost.size > 0) {
       const since = await this.#reader.inboxUse.soleReaderSince(this.#oldestOutstanding())
-      this.#markUnknown('otherReader', (event) => lost.has(event) && event.publishedAt < since)
+      this.#markUnknown('otherReader', (event) => lost.has(event) && owedSince(event) < since)
     }
     return this.#conclude(round)
   }
@@ -114,7 +114,7 @@ export class ConsumerReconciler {
     const after = await this.#reader.backlog()
     // This comes last, because any event's record can show that the function uses its inbox.
     const { from, to } = await this.#reader.inboxUse.findRecordedSpan(this.#oldestOutstanding(), startedAt)
-    this.#markUnknown('noRecords', ({ publishedAt }) => publishedAt < from || publishedAt > to)
+    this.#markUnknown('noRecords', (event) => owedSince(event) < from || event.publishedAt > to)
     // Meanwhile, a handled event may have left the queue, or a redriven one entered it. The higher count covers both.
     return { startedAt, backlog: { ...before, queued: Math.max(before.queued, after.queued) } }
   }
@@ -210,6 +210,11 @@ export class ConsumerReconciler {
   #countAwaited(): number {
     return this.#open.filter(({ verdict }) => verdict.kind !== 'held').length
   }
+}
+
+/** Since when the consumer's function can have got the event. */
+function owedSince({ publishedAt, stranded }: CheckedEvent): number {
+  return stranded?.takenAt ?? publishedAt
 }
 
 function isOutstanding({ verdict }: ClassifiedEvent): boolean {

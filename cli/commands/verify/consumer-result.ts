@@ -12,12 +12,14 @@ import { type ConsumerResult, type ListedEvent, NO_EVENTS, type UnknownEvents } 
 
 export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult {
   const { consumer, tally, missing, lostAtLeast } = reconciled
+  const stranded = [...tally.stranded.values()].flatMap(({ oldest }) => oldest.list())
   return {
     name: consumer.name,
     error: null,
     counts: tally.counts,
-    missing: missing.map(({ event }) => toListedEvent(event)),
-    lostAtLeast,
+    missing: [...missing.map(({ event }) => event), ...stranded].map(toListedEvent),
+    lostAtLeast: lostAtLeast + stranded.length,
+    ...(stranded.length > 0 && { strandedTypes: [...tally.stranded.keys()].sort() }),
     unknown: [...tally.unknown.values()].map(toUnknownEvents),
     earlier: [...tally.earlier].map(([type, group]) => ({
       type,
@@ -83,7 +85,11 @@ export function describeOtherReader(reconciled: ReconciledConsumer): string[] {
 }
 
 /** Covers only this span and type, because a wider replay could repeat what other code handled without a record. */
-function replayCommand(checked: CheckedConsumer, { from, to }: Span, type: string | null = null): string {
+export function replayCommand(
+  checked: CheckedConsumer,
+  { from, to }: Span,
+  type: string | null = null,
+): string {
   const [since, until] = [from, to + 1].map((time) => new Date(time).toISOString())
   const filter = type === null ? '' : ` --type ${shellWord(type)}`
   return outboxCommand(

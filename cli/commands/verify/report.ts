@@ -1,10 +1,10 @@
 import type { Printer, Report } from '../operation.js'
 import { inlineCommand, outboxCommand } from '../printed-command.js'
 import { listFirst, plural, printable, shellWord, textTable } from '../text.js'
-import { dropCommand } from './consumer-result.js'
+import { dropCommand, nameConsumer, replayCommand } from './consumer-result.js'
 import type { ReconciledConsumer } from './reconciler.js'
 import type { ResendPlan, Resent } from './resend.js'
-import type { ConsumerResult, Counts, ListedEvent, Verification } from './verification.js'
+import type { ConsumerResult, Counts, ListedEvent } from './verification.js'
 import type { Findings } from './verify.js'
 
 /** The text lists this many missing events of each consumer. */
@@ -13,7 +13,13 @@ const MAX_EARLIER_LISTED = 5
 
 type Reported = Pick<
   Findings,
-  'verification' | 'missed' | 'unwanted' | 'plainRules' | 'plainSubscribers' | 'forwardingRules'
+  | 'verification'
+  | 'reconciled'
+  | 'missed'
+  | 'unwanted'
+  | 'plainRules'
+  | 'plainSubscribers'
+  | 'forwardingRules'
 >
 
 export function verifyReport(findings: Reported): Report {
@@ -21,7 +27,7 @@ export function verifyReport(findings: Reported): Report {
   const { missing, errors } = verification
   return {
     json: verification,
-    lines: [...findingLines(findings, resendLines(verification)), ...conclusion(findings)],
+    lines: [...findingLines(findings, resendLines(findings)), ...conclusion(findings)],
     hints: section(
       'If you have dealt with an event by hand, drop it before you resend. For example:',
       missed.flatMap(dropLines),
@@ -41,8 +47,10 @@ export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
     const lines = findings.missed.length === 0 ? report.lines : ['Nothing was sent.']
     return { ...report, json: { ...report.json, dryRun: true }, lines }
   },
-  preview: ({ verification: { missing } }) =>
-    missing === 0 ? undefined : { question: `Send ${plural(missing, 'event')}` },
+  preview: ({ missed }) => {
+    const events = missed.reduce((sum, { missing }) => sum + missing.length, 0)
+    return events === 0 ? undefined : { question: `Send ${plural(events, 'event')}` }
+  },
   result: (resent, findings) => {
     const report = verifyReport(findings)
     const json = { ...report.json, resent }
@@ -51,8 +59,9 @@ export const RESEND_PRINTER: Printer<ResendPlan, Resent[]> = {
     const next = isDone
       ? ['Run this command again without --resend, to see that they are handled.', HOW_THE_ALARM_ENDS]
       : ['Deal with any failed events above. Then run this command again to send the rest.']
-    const isFailed = !isDone || findings.verification.errors.length > 0
-    return { ...report, json, lines: [...resent.map(resentLine), ...next], hints: [], isFailed }
+    const stranded = findings.reconciled.flatMap(strandedLines).map(printable)
+    const isFailed = !isDone || findings.verification.errors.length + stranded.length > 0
+    return { ...report, json, lines: [...resent.map(resentLine), ...stranded, ...next], hints: [], isFailed }
   },
 }
 
@@ -60,8 +69,8 @@ const HOW_THE_ALARM_ENDS: string =
   'If the `events-missing` alarm is on, it ends when a run of the check finds nothing missing. To start one now, see docs/verify.md#start-a-run-by-hand'
 
 /** The command names its range, so that it finds the same events when someone pastes it from a log. */
-function resendLines({ since, until, consumers }: Verification): string[] {
-  const [first, other] = consumers.filter(({ missing }) => missing.length > 0)
+function resendLines({ verification: { since, until }, missed }: Reported): string[] {
+  const [first, other] = missed.map(({ consumer }) => consumer)
   if (first === undefined) return []
   const consumer = other === undefined ? ` --consumer ${shellWord(first.name)}` : ''
   return section('Fix the cause, then resend:', [
@@ -84,6 +93,7 @@ function findingLines(findings: Reported, repair: readonly string[] = []): strin
     ],
     first === undefined ? [] : textTable(first, others),
     ...consumers.map(missingLines),
+    ...findings.reconciled.map(strandedLines),
     repair,
     section('Cannot tell:', [...consumers.flatMap(unknownLines), ...gaps]),
     section(
@@ -154,15 +164,31 @@ function eventTable(events: readonly ListedEvent[]): string[] {
   return first === undefined ? [] : textTable(first, others)
 }
 
-function missingLines({ name, missing, lostAtLeast }: ConsumerResult): string[] {
+function missingLines({ name, counts, missing, lostAtLeast }: ConsumerResult): string[] {
   const waiting = missing.length - lostAtLeast
   const title =
     waiting === 0
       ? `${name} missed:`
       : `${name} missed at least ${lostAtLeast} of these, and ${waiting} may still be in its queues:`
+  const listed = missing.slice(0, MAX_LISTED)
   const more =
-    missing.length > MAX_LISTED ? [`and ${missing.length - MAX_LISTED} more, which --json lists`] : []
-  return section(title, [...eventTable(missing.slice(0, MAX_LISTED)), ...more])
+    counts.missing > listed.length ? [`and ${counts.missing - listed.length} more, which --json lists`] : []
+  return section(title, [...eventTable(listed), ...more])
+}
+
+function strandedLines(checked: ReconciledConsumer): string[] {
+  const { name, inbox } = checked.consumer
+  return [...checked.tally.stranded].flatMap(([type, group]) =>
+    section(
+      `${name} took ${type} when ${plural(group.events, 'missing timer')} of that type ${group.events === 1 ? 'was' : 'were'} written, but no consumer takes it now:`,
+      [
+        inbox === undefined
+          ? `To deliver them, deploy a handler for ${type} again. ${name} has no inbox, so then run: ${replayCommand(checked, group, type)}`
+          : `To deliver them, deploy a handler for ${type} again, and then resend. Until then, --resend leaves them out.`,
+        `To give them up, with those that are still scheduled: ${outboxCommand(`drop --consumer ${nameConsumer(checked)} --type ${shellWord(type)}`)}`,
+      ],
+    ),
+  )
 }
 
 function unknownLines({ name, unknown }: ConsumerResult): string[] {

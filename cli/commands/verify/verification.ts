@@ -47,10 +47,12 @@ export interface ConsumerResult {
   /** Why the consumer was not checked. All counts are 0 then. */
   readonly error: string | null
   readonly counts: Counts
-  /** Oldest first, and an aggregate's events in the order of their versions. */
+  /** Oldest first, and an aggregate's events in the order of their versions. The timers of `strandedTypes` come last. */
   readonly missing: readonly ListedEvent[]
   /** The rest of `missing` may still be queued. */
   readonly lostAtLeast: number
+  /** The types of the missing timers that no consumer takes any more, if any. A resend leaves those timers out. */
+  readonly strandedTypes?: readonly string[]
   readonly unknown: readonly UnknownEvents[]
   readonly earlier: readonly EarlierEvents[]
   /** How many events the consumer handled before its `effects` changed. A replay would run them again. */

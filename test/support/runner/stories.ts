@@ -134,4 +134,6 @@ export const STORIES: readonly string[] = [
   'test/local-cloud/rate-limit/sharing.int.test.ts',
   'test/guarantees/custom-bus/order.int.test.ts',
   'local/test/services/lambda/function/execution-environment.int.test.ts',
+  'cli/test/verifier/proofs.int.test.ts',
+  'cli/test/verifier/stranded-timers.int.test.ts',
 ]

@@ -12,6 +12,9 @@ import { readPartition } from '../aws/read-partition.js'
 /** The `reason` of an event that was taken back with `--scheduled`. */
 export const WHILE_SCHEDULED = 'Scheduled'
 
+/** The `reason` of a record that gives up all timers of a type that its consumer no longer takes. It names no event. */
+export const ALL_TIMERS = 'AllTimers'
+
 /** Who dropped which event. It has no payload, and never expires. Unknown values are null. */
 export interface DropRecord {
   readonly droppedAt: string
@@ -23,8 +26,13 @@ export interface DropRecord {
   readonly eventType: string | null
   readonly aggregateType: string | null
   readonly aggregateId: string | null
-  /** Why it was dead, or `WHILE_SCHEDULED`. */
+  /** Why it was dead, or `WHILE_SCHEDULED` or `ALL_TIMERS`. */
   readonly reason: string | null
+}
+
+/** A dead letter's reason can be any word, but it always has a message ID. */
+export function isTimerDrop({ reason, messageId }: DropRecord): boolean {
+  return reason === ALL_TIMERS && messageId === null
 }
 
 /** Who moved an aggregate with `outbox skip`. Like a drop's record, it has no payload, and never expires. */

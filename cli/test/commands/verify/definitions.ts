@@ -9,6 +9,8 @@ const schema = z.object({
   failsUntil: z.number().optional(),
   /** From this time on, a failure asks for a wait of two hours. */
   retryLaterFrom: z.number().optional(),
+  /** Until this time, an outside effect never returns. */
+  hangsUntil: z.number().optional(),
   /** Until this time, an outside effect happens, and its handler then fails. */
   losesAnswerUntil: z.number().optional(),
 })

@@ -40,6 +40,8 @@ const outside = (event: Event) => documents.send(new UpdateCommand(effectOf(even
 
 async function callProvider(event: Event): Promise<void> {
   failIfDown(event)
+  if (Date.now() < (event.data.hangsUntil ?? 0))
+    await new Promise((resolve) => setTimeout(resolve, 3_600_000))
   await outside(event)
   if (Date.now() < (event.data.losesAnswerUntil ?? 0)) throw new Error('no answer')
 }

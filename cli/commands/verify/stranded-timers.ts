@@ -1,0 +1,177 @@
+// A timer is a scheduled event. It can wait for months, and a release can rename or remove its type meanwhile. The timer is
+// then sent to nobody, although its writer counted on a consumer. Such a timer is *stranded*.
+//
+// A timer is stranded if a consumer that still exists had a handler for it when it was written, and no other consumer
+// took its type when it was sent. Who misses it depends on who takes that type today:
+//
+// - If nobody does, the former consumers miss it, and a resend would be of no use.
+// - If a former consumer does again, that one misses it, like any lost event.
+// - Otherwise, the consumers that have taken over the type miss it.
+//
+// Another consumer's `'*'` handler does not count, because an audit log would hide every renamed type.
+
+import { ignoreDenials } from '../denied-reads.js'
+import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
+import type { Deployment } from '../shared/deployment/deployment.js'
+import {
+  expectedDelivery,
+  hasOwnHandler,
+  mayTakeType,
+  type Period,
+  periodsSince,
+  type Subscription,
+} from '../shared/deployment/expected-delivery.js'
+import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { readSubscriptions } from '../shared/deployment/subscriptions.js'
+import type { CheckedConsumer } from './checked-consumers.js'
+import type { CheckedEvent } from './checked-event.js'
+import type { SubscribedEvent } from './consumer-snapshot.js'
+import type { VerifyContext } from './options.js'
+
+const DAY = 86_400_000
+
+/** Times are milliseconds since the epoch. */
+interface Timer extends MatchedEvent {
+  readonly writtenAt: number
+  readonly publishedAt: number
+}
+
+/** All consumers that the role can see, also if the command checks only one. */
+interface KnownConsumers {
+  readonly subscriptions: readonly Subscription[]
+  /** The live patterns of the consumers whose deployments could not be read, such as another app's. */
+  readonly otherPatterns: readonly unknown[]
+}
+
+/** What a consumer is owed instead of what its subscription says. */
+interface OwedTimer extends Pick<SubscribedEvent, 'expectation'> {
+  readonly stranded: NonNullable<CheckedEvent['stranded']>
+}
+
+/** By queue ARN, the consumers that miss the event because it is a stranded timer. @throws CliError, the SDK's error */
+export type FindOwedTimer = (
+  event: CheckedEvent,
+  content: MatchedEvent,
+) => Promise<ReadonlyMap<string, OwedTimer>>
+
+const NOBODY: ReadonlyMap<string, OwedTimer> = new Map()
+
+/** It reads nothing while each timer has a consumer. */
+export function searchForStrandedTimers(
+  { options, clock }: VerifyContext,
+  deployment: Deployment,
+  consumers: readonly CheckedConsumer[],
+): FindOwedTimer {
+  const now = clock.now()
+  const reads = new Map<number, Promise<KnownConsumers>>()
+  /** A timer can be older than the deployments that the range needs. Doubling the depth keeps the reads few. */
+  const readBackTo = (writtenAt: number): Promise<KnownConsumers> => {
+    const since = now - DAY * 2 ** Math.ceil(Math.log2(Math.max(1, (now - writtenAt) / DAY)))
+    // A part that matters to the check has been reported by the first search.
+    const read =
+      reads.get(since) ??
+      ignoreDenials(() =>
+        readKnownConsumers(deployment, { now, since, consumerStack: options.consumerStack }),
+      )
+    reads.set(since, read)
+    return read
+  }
+  return async ({ occurredAt, dueAt = 0, publishedAt }, content) => {
+    const timer = { ...content, writtenAt: Date.parse(occurredAt ?? ''), publishedAt }
+    const isTimer = dueAt > timer.writtenAt
+    if (!isTimer || consumers.some(({ subscription }) => hasKeptHandler(subscription, timer))) return NOBODY
+    return judgeTimer(await readBackTo(timer.writtenAt), timer)
+  }
+}
+
+function hasKeptHandler(subscription: Subscription, timer: Timer): boolean {
+  const periods = periodsSince(subscription, timer.publishedAt)
+  return (
+    periods.some(({ from }) => from <= timer.publishedAt) &&
+    periods.every((period) => hasOwnHandler(subscription, period, timer, timer.publishedAt))
+  )
+}
+
+async function readKnownConsumers(
+  deployment: Deployment,
+  search: { readonly now: number; readonly since: number; readonly consumerStack?: string },
+): Promise<KnownConsumers> {
+  const { subscriptions } = await readSubscriptions(deployment, {
+    ...search,
+    pageLimit: { stateAt: search.since },
+  })
+  const { routes } = await findConsumers(deployment, { consumerStack: search.consumerStack })
+  const others = routes.filter(({ queueArn }) => !subscriptions.some((one) => one.queueArn === queueArn))
+  return { subscriptions, otherPatterns: others.flatMap(({ allPatterns }) => allPatterns) }
+}
+
+/** Applies the rules at the top of this file. */
+export function judgeTimer(
+  { subscriptions, otherPatterns }: KnownConsumers,
+  timer: Timer,
+): ReadonlyMap<string, OwedTimer> {
+  const { source, type, writtenAt, publishedAt } = timer
+  const former = subscriptions.filter((one) =>
+    listPeriodsAt(one, writtenAt).some((period) => hasOwnHandler(one, period, timer, writtenAt)),
+  )
+  if (former.length === 0 || matchPatterns(otherPatterns, { source, type }) !== 'no') return NOBODY
+
+  const takes = (one: Subscription, period: Period | undefined): boolean =>
+    mayTakeType(one, period, timer) && (former.includes(one) || !period?.handles?.('*'))
+  const whenSent = subscriptions.filter((one) =>
+    listPeriodsAt(one, publishedAt).some((period) => takes(one, period)),
+  )
+  const today = subscriptions.filter((one) => takes(one, one.periods[0]))
+  const returned = today.filter((one) => former.includes(one))
+  const candidates = [returned, today].find(({ length }) => length > 0) ?? former
+
+  const owed = new Map<string, OwedTimer>()
+  for (const one of candidates) {
+    const mayHaveArrived = whenSent.includes(one)
+    if (whenSent.length > 0 && !mayHaveArrived) continue
+    const writtenFor = (former.includes(one) ? [one] : former).map(({ name }) => name)
+    const found =
+      today.length === 0 ? expectWithoutHandler(one, timer, mayHaveArrived) : expectWithHandler(one, timer)
+    if (found)
+      owed.set(one.queueArn, {
+        expectation: found.expectation,
+        stranded: { writtenAt, writtenFor, takenAt: found.takenAt },
+      })
+  }
+  return owed
+}
+
+/** During a deployment, both the old and the new period may apply. */
+function listPeriodsAt(subscription: Subscription, at: number): Period[] {
+  return periodsSince(subscription, at).filter(({ from }) => from <= at)
+}
+
+interface Judged extends Pick<SubscribedEvent, 'expectation'> {
+  readonly takenAt?: number
+}
+
+/** Undefined if the consumer has kept its handler, and has only left the timer's source. */
+function expectWithoutHandler(
+  { periods, sameInboxSince }: Subscription,
+  { type = '', publishedAt }: Timer,
+  mayHaveArrived: boolean,
+): Judged | undefined {
+  if (periods[0]?.handles?.(type) !== false) return undefined
+  if (periods[0]?.isDeploying) return { expectation: { kind: 'maybe', reason: 'deploying' } }
+  if (mayHaveArrived && publishedAt < sameInboxSince)
+    return { expectation: { kind: 'maybe', reason: 'inboxChanged' } }
+  return { expectation: { kind: 'stranded', mayHaveArrived } }
+}
+
+/** Judges the timer as if it had been sent when the consumer took its type. Undefined if the usual rules apply. */
+function expectWithHandler(subscription: Subscription, timer: Timer): Judged | undefined {
+  const { periods } = subscription
+  const takes = (period: Period | undefined): boolean => mayTakeType(subscription, period, timer)
+  if (takes(periods.find(({ from }) => from <= timer.publishedAt))) return undefined
+  const first = periods.findLast((period) => period.from > timer.publishedAt && takes(period))
+  // A target that is gone by now, such as a plain rule's, may have handled the timer.
+  if (first === undefined || first.isHandedOver?.(timer)) return undefined
+  const takenAt = first.settledAt ?? first.from
+  const expectation = expectedDelivery(subscription, timer, takenAt)
+  return expectation.kind === 'unwanted' ? undefined : { expectation, takenAt }
+}

@@ -1,0 +1,88 @@
+// A release renames a type while its timers wait. An audit log takes every event, IAM is enforced, and each test continues
+// where the one before ended.
+
+import { Duration } from 'aws-cdk-lib'
+import { expect, it, vi } from 'vitest'
+import { orderEvent } from '../commands/verify/definitions.js'
+import { countsIn, type Deployed, missingIn, order, setUp } from '../commands/verify/set-up.js'
+import { runVerifier, VERIFIER } from './run.js'
+
+const AUDIT: Deployed = { name: 'Audit', types: ['*'], effects: 'repeatable' }
+const billing = (...types: string[]): Deployed => ({
+  name: 'Billing',
+  types: ['InvoiceDue', ...types],
+  effects: 'outside',
+})
+const ON_CALL = { role: 'Shop/OnCall' }
+
+const { cloud, assembly, publish, cli, verify, effects } = await setUp(
+  { hasTopic: true, sweeper: { interval: Duration.minutes(5) } },
+  [AUDIT, billing('PaymentDue', 'TrialEnds', 'CardExpires')],
+)
+/** `occurredAt` comes from the test's own `Date`, which does not follow the cloud. */
+function timer(type: string, aggregateId: string, minutes: number) {
+  const now = cloud.clock.now()
+  vi.useFakeTimers({ now, toFake: ['Date'] })
+  const event = orderEvent(type).create({
+    aggregateId,
+    data: {},
+    availableAt: new Date(now + minutes * 60_000),
+  })
+  vi.useRealTimers()
+  return event
+}
+
+it("a renamed type's timers are missing until a consumer gets them, or their type is dropped", async () => {
+  await publish(
+    timer('PaymentDue', 'returns', 10),
+    timer('TrialEnds', 'moves', 10),
+    timer('CardExpires', 'dropped', 10),
+    timer('CardExpires', 'later', 90),
+    timer('Unused', 'nobody', 10),
+  )
+  await cloud.deploy(assembly([AUDIT, billing()]))
+  await publish(
+    timer('InvoiceDue', 'new', 10),
+    timer('PaymentDue', 'afterwards', 10),
+    order('PaymentDue', 'plain', 1),
+  )
+  await cloud.clock.advance('15m')
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 3, completed: true })
+  expect(cloud.logLines(VERIFIER).join('\n')).toContain('drop --consumer Billing --type CardExpires')
+
+  const refused = await verify(['--resend', '--yes'])
+  expect(refused).toMatchObject({ code: 1, complete: false, resent: [] })
+  expect(missingIn(refused)['Billing']?.sort()).toEqual(['dropped', 'moves', 'returns'])
+  expect(refused.consumers[1]?.strandedTypes).toEqual(['CardExpires', 'PaymentDue', 'TrialEnds'])
+
+  const drop = (type: string, ...flags: string[]) =>
+    cli(['drop', '--consumer', 'Billing', '--type', type, ...flags], { ...ON_CALL, ask: async () => 'n' })
+  for (const harmless of [
+    ['InvoiceDue', '--yes'],
+    ['Typo', '--yes'],
+    ['PaymentDue', '--error', 'Any', '--yes'],
+    ['PaymentDue', '--dry-run'],
+    ['PaymentDue'],
+  ])
+    await drop(...harmless)
+  expect(await drop('CardExpires', '--yes')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('All timers of CardExpires'),
+  })
+  expect(JSON.parse((await cli(['drop', '--history', '--json'])).out).drops).toMatchObject([
+    { consumer: 'Billing', eventType: 'CardExpires', eventId: null, reason: 'AllTimers' },
+  ])
+
+  await cloud.deploy(
+    assembly([AUDIT, billing('PaymentDue'), { name: 'Trials', types: ['TrialEnds'], isInTeam: true }]),
+  )
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 2, completed: true })
+  expect(missingIn(await verify(['--consumer', 'Billing']))).toEqual({ Billing: ['returns'] })
+  expect(missingIn(await verify(['--resend', '--yes']))).toEqual({ Billing: ['returns'], Trials: ['moves'] })
+  await cloud.clock.advance('1m')
+  expect([await effects('Billing', 'returns'), await effects('Trials', 'moves')]).toEqual([[0], [0]])
+
+  await cloud.clock.skip('70m')
+  expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
+  expect(countsIn(await verify())['Billing']).toEqual({ handled: 2, dropped: 2, earlier: 2 })
+})
