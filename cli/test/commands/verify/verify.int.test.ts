@@ -365,13 +365,13 @@ describe('across deployments', () => {
     expect(result.consumers.find(({ name }) => name === 'Mail')?.withFormerEffects).toBe(2)
   })
 
-  it('an event from before a move is in doubt, and one after it is missing', async () => {
+  it('events from before and after a move are missing, because the inbox has stayed', async () => {
     await loseAt('Shop/Outbox/Added', order('Sent', 'r', 1))
     await cloud.deploy(assembly([{ name: 'Added', types: ['Sent'], isInTeam: true }]))
     await cloud.clock.advance('5s')
     await loseAt('Team/Added', order('Sent', 'r', 2))
     const result = await verify()
-    expect(countsIn(result)).toEqual({ Added: { unknown: 1, missing: 1 } })
-    expect(missingIn(result)).toEqual({ Added: ['r2'] })
+    expect(countsIn(result)).toEqual({ Added: { missing: 2 } })
+    expect(missingIn(result)).toEqual({ Added: ['r1', 'r2'] })
   })
 })
