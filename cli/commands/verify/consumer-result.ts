@@ -6,30 +6,27 @@ import { shellWord } from '../text.js'
 import type { CheckedConsumer, UncheckedConsumer } from './checked-consumers.js'
 import type { CheckedEvent } from './checked-event.js'
 import type { ReconciledConsumer } from './reconciler.js'
-import { chooseWording, describeReason } from './unknown-reasons.js'
-import { type ConsumerResult, type ListedEvent, NO_EVENTS } from './verification.js'
+import type { EventGroup } from './tally.js'
+import { chooseWording, describeReason, type UnknownReason } from './unknown-reasons.js'
+import { type ConsumerResult, type ListedEvent, NO_EVENTS, type UnknownEvents } from './verification.js'
 
 export function toConsumerResult(reconciled: ReconciledConsumer): ConsumerResult {
   const { consumer, tally, missing, lostAtLeast } = reconciled
+  const stranded = [...tally.stranded.values()].flatMap(({ oldest }) => oldest.list())
   return {
     name: consumer.name,
     error: null,
     counts: tally.counts,
-    missing: missing.map(({ event }) => toListedEvent(event)),
-    lostAtLeast,
-    unknown: [...tally.unknown.values()].map((group) => ({
-      code: group.code,
-      reason: describeReason(group),
-      next: chooseWording(group).next,
-      events: group.events,
-      eventIds: group.examples.map(({ eventId }) => eventId),
-    })),
+    missing: [...missing.map(({ event }) => event), ...stranded].map(toListedEvent),
+    lostAtLeast: lostAtLeast + stranded.length,
+    ...(stranded.length > 0 && { strandedTypes: [...tally.stranded.keys()].sort() }),
+    unknown: [...tally.unknown.values()].map(toUnknownEvents),
     earlier: [...tally.earlier].map(([type, group]) => ({
       type,
       events: group.events,
       first: new Date(group.from).toISOString(),
       last: new Date(group.to).toISOString(),
-      examples: group.examples.map(toListedEvent),
+      examples: group.oldest.list().map(toListedEvent),
       replay: tally.isSafeToReplay(type, group) ? replayCommand(reconciled, group, type) : null,
     })),
     withFormerEffects: tally.withFormerEffects,
@@ -45,6 +42,18 @@ export function toFailedResult(failure: UncheckedConsumer): ConsumerResult {
     unknown: [],
     earlier: [],
     withFormerEffects: 0,
+  }
+}
+
+function toUnknownEvents(group: EventGroup & UnknownReason): UnknownEvents {
+  const entries = group.oldest.list().map(toListedEvent)
+  return {
+    code: group.code,
+    reason: describeReason(group),
+    next: chooseWording(group).next,
+    events: group.events,
+    entries,
+    eventIds: entries.map(({ eventId }) => eventId),
   }
 }
 
@@ -76,7 +85,11 @@ export function describeOtherReader(reconciled: ReconciledConsumer): string[] {
 }
 
 /** Covers only this span and type, because a wider replay could repeat what other code handled without a record. */
-function replayCommand(checked: CheckedConsumer, { from, to }: Span, type: string | null = null): string {
+export function replayCommand(
+  checked: CheckedConsumer,
+  { from, to }: Span,
+  type: string | null = null,
+): string {
   const [since, until] = [from, to + 1].map((time) => new Date(time).toISOString())
   const filter = type === null ? '' : ` --type ${shellWord(type)}`
   return outboxCommand(
