@@ -1,7 +1,7 @@
 import { TransactionCanceledException } from '@aws-sdk/client-dynamodb'
 import { TransactWriteCommand, type UpdateCommandInput } from '@aws-sdk/lib-dynamodb'
 import { systemClock } from '../../../lib/util/clock.js'
-import { errorLine, guardAdvice, isDenied } from '../errors.js'
+import { denialAdvice, errorLine, isDenied } from '../errors.js'
 import type { Feedback } from '../operation.js'
 import type { OperateOptions } from '../options.js'
 import { inlineCommand } from '../printed-command.js'
@@ -75,7 +75,7 @@ export async function deleteRow(
     const reasons = error instanceof TransactionCanceledException ? error.CancellationReasons : undefined
     if (reasons?.some(({ Code }) => Code === 'ConditionalCheckFailed'))
       return { row, outcome: 'skipped', why: `its row has changed: see ${inlineCommand('show <eventId>')}` }
-    const grant = isDenied(error) && !guardAdvice(String(error)) ? ', with `outbox.grantDrop(role)`' : ''
+    const grant = isDenied(error) && !denialAdvice(String(error)) ? ', with `outbox.grantDrop(role)`' : ''
     return { row, outcome: 'failed', why: `${errorLine(error, options)}${grant}` }
   }
 }

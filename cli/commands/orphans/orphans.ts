@@ -2,7 +2,7 @@ import { isCustomBusArn } from '../../../lib/destination/custom-bus-ids.js'
 import { EventBridgeDestination } from '../../../lib/destination/event-bridge-destination.js'
 import type { EventDestination, OutgoingEvent } from '../../../lib/destination/event-destination.js'
 import { systemClock } from '../../../lib/util/clock.js'
-import { CliError, errorLine, guardAdvice } from '../errors.js'
+import { CliError, denialAdvice, errorLine } from '../errors.js'
 import type { Operation } from '../operation.js'
 import { inlineCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
@@ -146,7 +146,7 @@ async function sendOrphan(
 ): Promise<string | undefined> {
   const result = await bus.send([event])
   if (result.kind !== 'answered') {
-    const advice = guardAdvice(result.error.message)
+    const advice = denialAdvice(result.error.message)
     if (advice !== undefined) note(`The bus denied an event: ${advice}`)
     return result.error.code
   }

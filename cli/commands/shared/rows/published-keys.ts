@@ -7,7 +7,7 @@ import { scanPages } from '../../../../lib/store/scan-rows.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { ignoreDenials } from '../../denied-reads.js'
 import { boundaryAdvice, CliError, goOnIfDenied, isDenied } from '../../errors.js'
-import { isProvisioned } from '../aws/provisioned-reads.js'
+import { isProvisioned } from '../aws/table-reads.js'
 import type { Deployment } from '../deployment/deployment.js'
 import { periodsIn, type RetentionPeriod, type Span } from './retention-periods.js'
 

@@ -55,7 +55,7 @@ export function allowedReadUnits(table: TableDescription, indexName?: string): n
 }
 
 /** Applies to all later reads of this client and its document client. Each batch must read only one table. */
-export function limitProvisionedReads(client: DynamoDBClient): void {
+export function limitTableReads(client: DynamoDBClient): void {
   const limitsOf = onceEach((table: string) => readLimits(client, table))
   client.middlewareStack.add(
     (next, { commandName = '' }) =>
@@ -72,7 +72,7 @@ export function limitProvisionedReads(client: DynamoDBClient): void {
         return send(commandName === 'ScanCommand' ? { ...input, Limit } : input)
       },
     // This wraps `withPatientReads`, so a provisioned table's other reads also wait while one is throttled.
-    { step: 'initialize', priority: 'high', name: 'limitProvisionedReads', override: true },
+    { step: 'initialize', priority: 'high', name: 'limitTableReads', override: true },
   )
 }
 

@@ -4,7 +4,7 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { systemClock } from '../../../../../lib/util/clock.js'
 import { awsClients } from '../../../../commands/shared/aws/clients.js'
 import { getItems } from '../../../../commands/shared/aws/get-items.js'
-import { limitProvisionedReads } from '../../../../commands/shared/aws/provisioned-reads.js'
+import { limitTableReads } from '../../../../commands/shared/aws/table-reads.js'
 import { isSmallTable } from '../../../../commands/shared/rows/published-rows.js'
 
 const PROVISIONED = { Table: { ProvisionedThroughput: { ReadCapacityUnits: 25 } } }
@@ -46,7 +46,7 @@ function setUp(description: object, failures: object[] = []) {
       },
     }
   })
-  limitProvisionedReads(clients.dynamodb)
+  limitTableReads(clients.dynamodb)
   return {
     clients,
     seen,
