@@ -7,7 +7,7 @@
 // Neither catches an error. To go on without the answer, catch it as usual.
 
 import { AsyncLocalStorage } from 'node:async_hooks'
-import { boundaryAdvice, deniedAction, deniedKey, goOnIfDenied, isDenied } from './errors.js'
+import { boundaryAdvice, deniedAction, deniedKey, isDenied } from './errors.js'
 import { EXIT_CODE, type ExitCode, type Terminal } from './terminal.js'
 import { printable } from './text.js'
 
@@ -77,22 +77,13 @@ export function onceEach<Input, Result>(
 }
 
 /** Starts the read. Each call of the result waits for it, and notes its denials for that caller. */
-export function shareDenials<Result>(read: () => Promise<Result>, part?: AppPart): () => Promise<Result> {
+function shareDenials<Result>(read: () => Promise<Result>, part?: AppPart): () => Promise<Result> {
   const denials: Notes['denials'] = new Set()
   const answer = notes.run({ denials, part }, async () => read())
   return () =>
     answer.finally(() => {
       for (const denial of denials) notes.getStore()?.denials.add(denial)
     })
-}
-
-// The former helpers, until their last callers are converted.
-export { goOnIfDenied, noteDenial as noteDeniedAction }
-export function readIfAllowed<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(read).catch(goOnIfDenied)
-}
-export function readHint<Result>(read: () => Promise<Result>): Promise<Result | undefined> {
-  return ignoreDenials(read).catch(() => undefined)
 }
 
 /** Fails a command that would succeed although it was denied a read in the app. */

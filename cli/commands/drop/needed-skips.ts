@@ -1,7 +1,7 @@
 import { InboxStore } from '../../../lib/consumer/inbox/inbox-store.js'
 import { eventOrder, type Position, placesAfter } from '../../../lib/consumer/order/order.js'
 import { mapConcurrently } from '../../../lib/util/collections.js'
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { outboxCommand } from '../printed-command.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { OutboxResources } from '../shared/aws/find-outbox.js'
@@ -42,7 +42,9 @@ export async function neededSkips(
   > => {
     const { aggregateType, aggregateId } = letters[0]?.shown ?? {}
     if (aggregate === undefined || !aggregateType || !aggregateId) return []
-    const from = await readHint(() => store.position({ aggregateType, aggregateId }))
+    const from = await ignoreDenials(() => store.position({ aggregateType, aggregateId })).catch(
+      () => undefined,
+    )
     const ahead = letters
       .flatMap(({ position }) => position ?? [])
       .filter((position) => from === undefined || comparePlaces(position, from) > 0)
@@ -96,9 +98,13 @@ export function skipLines(skips: readonly NeededSkip[], isForeign: boolean = fal
 /** The consumers whose aggregates wait for a missing event. It never throws, and leaves out what it cannot read. */
 export async function waitingConsumers(clients: AwsClients, outbox: OutboxResources): Promise<string[]> {
   const deployment = createDeployment(clients, outbox)
-  const { routes = [] } = (await readHint(() => findConsumers(deployment))) ?? {}
-  const consumers = await mapConcurrently(routes, (route) => readHint(() => deployment.consumer(route)), {
-    concurrency: CONCURRENT_CONSUMERS,
-  })
+  const { routes = [] } = (await ignoreDenials(() => findConsumers(deployment)).catch(() => undefined)) ?? {}
+  const consumers = await mapConcurrently(
+    routes,
+    (route) => ignoreDenials(() => deployment.consumer(route)).catch(() => undefined),
+    {
+      concurrency: CONCURRENT_CONSUMERS,
+    },
+  )
   return consumers.flatMap((consumer) => (consumer?.hasHold ? consumer.name : []))
 }

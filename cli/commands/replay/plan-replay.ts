@@ -5,7 +5,7 @@ import type { Clock } from '../../../lib/util/clock.js'
 import type { SourceFilters } from '../../replay/filters.js'
 import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import type { ReplaySource } from '../../replay/source.js'
-import { readHint } from '../denied-reads.js'
+import { ignoreDenials } from '../denied-reads.js'
 import { filtersOf } from '../filter-options.js'
 import type { Feedback } from '../operation.js'
 import { warnOfUnread } from '../shared/aws/archive.js'
@@ -50,7 +50,10 @@ export async function planReplay(planning: Planning): Promise<PlannedReplay> {
     ? planSecondRuns(planning, named)
     : planFirstRuns(planning, named))
   const publisherWarning =
-    named && (await readHint(() => checkPublisher(deployment, { ...named.to, ...named.queue }, clock.now())))
+    named &&
+    (await ignoreDenials(() =>
+      checkPublisher(deployment, { ...named.to, ...named.queue }, clock.now()),
+    ).catch(() => undefined))
   return { ...planned, publisherWarning }
 }
 

@@ -9,7 +9,7 @@
 // - More messages left the queue than `createConsumer` reported (`soleReaderSince`). A broken release looks like this,
 //   so the check fails.
 
-import { goOnIfDenied } from '../denied-reads.js'
+import { goOnIfDenied } from '../errors.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import type { StackDeployment } from '../shared/deployment/stack-history.js'
 import type { InboxRecord } from '../shared/outcomes/inbox-records.js'

@@ -9,7 +9,7 @@
 // another app, it begins with that consumer's own deployment.
 
 import { type FirstRow, readSeenTypes } from '../../verifier/checkpoint.js'
-import { goOnIfDenied } from '../denied-reads.js'
+import { goOnIfDenied } from '../errors.js'
 import type { MatchedEvent } from '../shared/aws/pattern-match.js'
 import { listReverts, type ReleaseStart } from '../shared/deployment/announcements.js'
 import { type Deployment, once } from '../shared/deployment/deployment.js'

@@ -3,7 +3,7 @@
 
 import type { Rule, Target } from '@aws-sdk/client-eventbridge'
 import { consumerIn } from '../../../../lib/deployed-names.js'
-import { type AppPart, readHint } from '../../denied-reads.js'
+import { type AppPart, ignoreDenials } from '../../denied-reads.js'
 import type { Subscriber } from '../aws/custom-bus.js'
 import type { OutboxResources } from '../aws/find-outbox.js'
 import { normalizePhysicalId, outboxBuses } from '../aws/outbox-buses.js'
@@ -44,11 +44,11 @@ export async function isInApp(scope: AppScope, part: AppPart): Promise<boolean> 
     )
   if (listed.some((stack) => hasPart(stack, part))) return true
   if (unlisted.length === 0) return false
-  const isInUnlisted = await readHint(async () => {
+  const isInUnlisted = await ignoreDenials(async () => {
     for (const id of 'routeId' in part ? [part.routeId] : await findRouteIds(scope, outbox, part))
       if (unlisted.includes(parseStackName((await scope.owningStack(id)) ?? ''))) return true
     return false
-  })
+  }).catch(() => undefined)
   return isInUnlisted ?? true
 }
 
@@ -83,8 +83,8 @@ async function findRouteIds(
 async function listAppStacks(scope: AppScope): Promise<AppStacks> {
   const [listed, unlisted]: [StackContents[], string[]] = [[], []]
   for (const name of await findOuterStacks(scope)) {
-    const root = await readHint(() => scope.stack(name))
-    const nested = root && (await readHint(() => root.nested()))
+    const root = await ignoreDenials(() => scope.stack(name)).catch(() => undefined)
+    const nested = root && (await ignoreDenials(() => root.nested()).catch(() => undefined))
     if (root && nested) listed.push(root, ...nested.stacks)
     unlisted.push(...(nested?.denied ?? [name]))
   }
@@ -93,7 +93,9 @@ async function listAppStacks(scope: AppScope): Promise<AppStacks> {
 
 async function findOuterStacks({ outbox, owningStack }: AppScope): Promise<Set<string>> {
   if (outbox?.stack === undefined) return new Set()
-  const parents = await findParentStacks(outbox, (id) => readHint(() => owningStack(id)))
+  const parents = await findParentStacks(outbox, (id) =>
+    ignoreDenials(() => owningStack(id)).catch(() => undefined),
+  )
   return new Set([parseStackName(outbox.stack), ...parents, ...parseNamedStacks(outbox).names])
 }
 

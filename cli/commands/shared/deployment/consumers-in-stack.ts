@@ -3,8 +3,7 @@
 
 import { PART } from '../../../../lib/deployed-names.js'
 import { systemClock } from '../../../../lib/util/clock.js'
-import { goOnIfDenied } from '../../denied-reads.js'
-import { CliError } from '../../errors.js'
+import { CliError, goOnIfDenied } from '../../errors.js'
 import type { StackContents } from '../aws/stack-contents.js'
 import { queueName } from './consumer-queue.js'
 import type { DeployedRoute } from './deployed-route.js'

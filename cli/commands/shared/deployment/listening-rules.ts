@@ -6,7 +6,7 @@ import { isCustomBusArn } from '../../../../lib/destination/custom-bus-ids.js'
 import { parseSources } from '../../../../lib/environment.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
 import { parseJson } from '../../../../lib/util/json.js'
-import { readHint } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { type OutboxResources, outboxesOfStack } from '../aws/find-outbox.js'
 import {
   asksFor,
@@ -66,7 +66,10 @@ export async function readNearMisses(
   const misses = find(rules, [outbox])
   if (stack === undefined || !misses.some(({ isMistake }) => isMistake)) return misses
   // The rule may be meant for another outbox in the stack.
-  return find(rules, [outbox, ...((await readHint(() => outboxesOfStack(clients, stack))) ?? [])])
+  return find(rules, [
+    outbox,
+    ...((await ignoreDenials(() => outboxesOfStack(clients, stack)).catch(() => undefined)) ?? []),
+  ])
 }
 
 /** The sources of these outboxes, and the names of the events that were seen on the bus. */
@@ -130,9 +133,12 @@ async function readEnabledRules(bus: ClassicBus): Promise<ReadRule[] | undefined
         parseJson(rule.EventPattern),
         consumer !== undefined,
       ),
-      readTargets: () => readHint(async () => (await bus.targets(rule)).map(({ Arn = '' }) => Arn)),
+      readTargets: () =>
+        ignoreDenials(async () => (await bus.targets(rule)).map(({ Arn = '' }) => Arn)).catch(
+          () => undefined,
+        ),
     }
   }
-  const rules = await readHint(() => bus.rules())
+  const rules = await ignoreDenials(() => bus.rules()).catch(() => undefined)
   return rules?.filter((rule) => rule.State !== 'DISABLED' && mayCarryEvents(rule)).map(toReadRule)
 }

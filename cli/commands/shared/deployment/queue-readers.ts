@@ -5,8 +5,8 @@ import { CONSUMER_MARK, PART } from '../../../../lib/deployed-names.js'
 import { ENVIRONMENT } from '../../../../lib/environment.js'
 import { isMappingGone, isNotFound } from '../../../../lib/errors.js'
 import { mapConcurrently } from '../../../../lib/util/collections.js'
-import { ignoreDenials, readHint, readIfAllowed } from '../../denied-reads.js'
-import { CliError, isDenied } from '../../errors.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { CliError, goOnIfDenied, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import type { AwsClients } from '../aws/clients.js'
 import { functionVariable } from '../aws/find-outbox.js'
@@ -73,7 +73,8 @@ export async function findQueueInStack(
 /** Whether the consumer's rule or subscriber is known to lead to this queue. */
 async function isRouted(scope: Scope, name: string, queueArn: string): Promise<boolean> {
   if (scope.outbox === undefined) return false
-  const { routes = [] } = (await readHint(() => findSubscribedRoutes(scope, null))) ?? {}
+  const { routes = [] } =
+    (await ignoreDenials(() => findSubscribedRoutes(scope, null)).catch(() => undefined)) ?? {}
   return routes.some((route) => route.name === name && route.queueArn === queueArn)
 }
 
@@ -82,7 +83,9 @@ async function listMappedQueues(
   clients: AwsClients,
   { functionArn, queueArns }: StackConsumer,
 ): Promise<string[]> {
-  const mappings = (await readIfAllowed(() => listMappings(clients, { FunctionName: functionArn }))) ?? []
+  const mappings =
+    (await ignoreDenials(() => listMappings(clients, { FunctionName: functionArn })).catch(goOnIfDenied)) ??
+    []
   const listed = mappings.flatMap(({ EventSourceArn: arn }) => (arn?.split(':')[2] === 'sqs' ? arn : []))
   return [...new Set([...queueArns, ...listed])]
 }

@@ -1,4 +1,5 @@
-import { readIfAllowed } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
 import { normalizePhysicalId } from '../aws/outbox-buses.js'
 import type { Deployment } from './deployment.js'
 import { type HistoryOptions, NESTED_STACK, parseStackName, type StackHistory } from './stack-history.js'
@@ -20,9 +21,10 @@ export class StackHistories {
     const history = await this.#deployment.history(stack, this.#historyOptions)
     this.histories.push(history)
     for (const { type, physicalId } of history.resources)
-      if (type === NESTED_STACK && physicalId) await readIfAllowed(() => this.read(physicalId))
+      if (type === NESTED_STACK && physicalId)
+        await ignoreDenials(() => this.read(physicalId)).catch(goOnIfDenied)
     const { id } = history
-    if (id !== undefined) await readIfAllowed(() => this.readOwningStack(id))
+    if (id !== undefined) await ignoreDenials(() => this.readOwningStack(id)).catch(goOnIfDenied)
   }
 
   /** Reads the stack that has this resource, if there is one. @throws the SDK's error */

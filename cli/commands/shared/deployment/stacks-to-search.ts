@@ -3,8 +3,8 @@
 // The search lists resources, so it takes no longer in a stack with many deployments.
 
 import { systemClock } from '../../../../lib/util/clock.js'
-import { ignoreDenials, readIfAllowed } from '../../denied-reads.js'
-import { isDenied } from '../../errors.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied, isDenied } from '../../errors.js'
 import type { ConsumerOptions } from '../../options.js'
 import { isNoStack, type StackContents } from '../aws/stack-contents.js'
 import { findParentStacks } from './app-stacks.js'
@@ -99,7 +99,7 @@ class StackSearch {
   async addIfDeployed(name: string): Promise<void> {
     const { stack, history } = this.#deployment
     try {
-      if ((await readIfAllowed(() => stack(name))) === undefined)
+      if ((await ignoreDenials(() => stack(name)).catch(goOnIfDenied)) === undefined)
         await history(name, { now: systemClock.now(), pageLimit: 'glance' })
     } catch (error) {
       if (isNoStack(error)) return

@@ -6,7 +6,7 @@
 import { consumerIn } from '../../../../lib/deployed-names.js'
 import { parseJson } from '../../../../lib/util/json.js'
 import { ignoreDenials } from '../../denied-reads.js'
-import { CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
+import { boundaryAdvice, CliError, deniedAction, errorLine, isDenied } from '../../errors.js'
 import { shellWord } from '../../text.js'
 import { busName, normalizePhysicalId, outboxBuses } from '../aws/outbox-buses.js'
 import { matchPatterns } from '../aws/pattern-match.js'
@@ -310,6 +310,9 @@ function assertOne(name: string, count: number, names: readonly string[]): void 
     )
 }
 
+const GRANTS =
+  'deploy `outbox.grantOnCall(role)`, `outbox.grantVerify(role)` if the role only verifies, or `consumer.grantOperate(role)` in another app'
+
 function explainUnreadable(what: string, error: unknown): CliError {
   const about = `Cannot read the deployments of ${what}`
   if (error === undefined)
@@ -317,7 +320,7 @@ function explainUnreadable(what: string, error: unknown): CliError {
       `${about}: the stack events that were read do not show its function and its rule or subscriber. Wait for a running deployment, name its stack with --consumer-stack <name>, or deploy a change to both, such as a tag`,
     )
   const why = isDenied(error)
-    ? `you lack permission for ${deniedAction(error) ?? 'cloudformation:DescribeStackEvents'}: deploy \`outbox.grantOnCall(role)\`, \`outbox.grantVerify(role)\` if the role only verifies, or \`consumer.grantOperate(role)\` in another app`
+    ? `you lack permission for ${deniedAction(error) ?? 'cloudformation:DescribeStackEvents'}: ${boundaryAdvice(String(error)) ?? GRANTS}`
     : errorLine(error, {})
   return new CliError(`${about}: ${why}`, { cause: error })
 }

@@ -1,6 +1,6 @@
 // Decides which of the consumers and stacks that could not be read leave a check of the outbox's app unfinished.
 
-import { readHint } from '../../denied-reads.js'
+import { ignoreDenials } from '../../denied-reads.js'
 import { isDenied } from '../../errors.js'
 import { isInApp } from './app-stacks.js'
 import type { Deployment } from './deployment.js'
@@ -27,7 +27,8 @@ export async function findUnreadInApp(
     if (await counts(stack)) names.add(name)
     // After a failed look-up, the route may be the app's.
     for (const id of routeIds)
-      if ((await readHint(() => deployment.owningStack(id).then(counts))) ?? true) names.add(name)
+      if ((await ignoreDenials(() => deployment.owningStack(id).then(counts)).catch(() => undefined)) ?? true)
+        names.add(name)
   }
   return [...names]
 }
