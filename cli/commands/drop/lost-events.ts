@@ -19,11 +19,12 @@ import { type Deployment, once } from '../shared/deployment/deployment.js'
 import { expectedDelivery, type Subscription } from '../shared/deployment/expected-delivery.js'
 import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import { type Records, readOrScanRecords } from '../shared/events/drop-records.js'
+import { findLastDrop, type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
 import { findArrival } from '../shared/outcomes/arrival.js'
 import { type InboxRecord, readInbox } from '../shared/outcomes/inbox-records.js'
 import { describeDrop, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
+import { type Reopening, readReopenings } from '../shared/outcomes/reopenings.js'
 import type { DropOptions } from './options.js'
 import { mayBeQueued, type UnhandledEvent } from './queued-events.js'
 
@@ -96,8 +97,9 @@ export class LostEvents {
     const event = { eventId, type, aggregateType, aggregateId, occurredAt }
     const published = { ...event, position, publishedAt: Date.parse(publishedAt) }
     const subscription = await this.#findSubscription({ source, type, detail }, published.publishedAt)
-    await this.#assertLost({ ...published, detail, status: 'published' })
-    await this.#assertNotQueued(published, subscription)
+    const reopening = await this.#assertLost({ ...published, detail, status: 'published' })
+    const sentAt = reopening?.reopenedAt ?? published.publishedAt
+    await this.#assertNotQueued({ ...published, publishedAt: sentAt }, subscription)
     const place = { aggregateVersion: position?.version ?? null, eventIndex: position?.index ?? null }
     return {
       shown: {
@@ -139,17 +141,19 @@ export class LostEvents {
       )
   }
 
-  async #assertLost(event: EventFacts & AggregateName): Promise<void> {
+  /** Returns the event's reopening, if it is its second run that is lost. */
+  async #assertLost(event: EventFacts & AggregateName): Promise<Reopening | undefined> {
     const { clients, consumer, clock } = this.#source
     const { name } = consumer
     const { drops } = await this.#records()
-    const drop = drops.find((one) => one.consumer === name && one.eventId === event.eventId)
+    const drop = findLastDrop(drops.filter((one) => one.consumer === name && one.eventId === event.eventId))
     // This comes before the inbox, because a held event may be handled meanwhile.
     const isHeld = await this.#isHeld(event)
     const [record] = (await readInbox(clients, consumer, [event.eventId], this.#options)) as [InboxRecord]
     if (record.kind === 'unread') throw new CliError(`cannot read the inbox: ${record.error}`)
+    const [reopening] = await readReopenings(clients, consumer, [event.eventId])
     const now = clock.now()
-    const arrival = findArrival({ record, drop, isHeld, now })
+    const arrival = findArrival({ record, reopening, drop, isHeld, now })
     if (arrival?.kind === 'handled') throw new CliError(`${name} has already handled it`)
     if (arrival?.kind === 'running') throw new CliError(`${name} is handling it right now`)
     if (arrival?.kind === 'dropped')
@@ -159,8 +163,9 @@ export class LostEvents {
       throw new CliError(
         `${name} holds it until an earlier event arrives. Resend or drop that one: see ${inlineCommand('history <Type/id>')}`,
       )
-    if (whyInboxIsInconclusive({ event, consumer, record, now }) !== undefined)
+    if (whyInboxIsInconclusive({ event, consumer, record, reopening, now }) !== undefined)
       throw new CliError(`${name} may have handled it, because no inbox would have a record of it`)
+    return reopening
   }
 
   async #isHeld(event: EventFacts & AggregateName): Promise<boolean> {

@@ -11,6 +11,8 @@ export interface CheckedEvent extends EventFacts, Aggregate {
   readonly type: string
   readonly publishedAt: number
   readonly mayBeForeign?: boolean
+  /** `replay --again` has reopened it, and `publishedAt` is that time (`second-runs.ts`). */
+  readonly isSecondRun?: boolean
   /** Only for a timer that was sent while nobody took its type (`stranded-timers.ts`). Times are milliseconds since the epoch. */
   readonly stranded?: {
     readonly writtenAt: number

@@ -92,9 +92,7 @@ export function replayCommand(
 ): string {
   const [since, until] = [from, to + 1].map((time) => new Date(time).toISOString())
   const filter = type === null ? '' : ` --type ${shellWord(type)}`
-  return outboxCommand(
-    `replay --to ${nameConsumer(checked)} --subscribed${filter} --since ${since} --until ${until}`,
-  )
+  return outboxCommand(`replay --to ${nameConsumer(checked)}${filter} --since ${since} --until ${until}`)
 }
 
 export function dropCommand(checked: CheckedConsumer, event: CheckedEvent): string {

@@ -34,7 +34,7 @@ export async function describeOutOfReach(
 }
 
 function describeGoneRows({ outbox }: VerifyContext, keptSince: number): string {
-  const replay = inlineCommand('replay --to <consumer> --subscribed --since <time>')
+  const replay = inlineCommand('replay --to <consumer> --since <time>')
   const archive = hasArchive(outbox)
     ? `, or send the archived events that a consumer lacks with ${replay}`
     : ''

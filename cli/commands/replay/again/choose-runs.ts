@@ -31,7 +31,7 @@ export async function chooseRuns(
     throw new CliError(
       `${name} has no inbox, so it runs every event that it gets. Leave out --again, and choose the events by when they were written`,
     )
-  if (consumer.hasHold)
+  if (consumer.hasHold || consumer.reportsOrder)
     throw new CliError(
       `${name} has \`order\`, and a second run would come after its aggregate's later events. Rebuild its view instead: see examples/recipes/rebuild-a-view/README.md`,
     )

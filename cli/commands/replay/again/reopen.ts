@@ -36,14 +36,17 @@ const BACKOFF = { base: 100, cap: 5_000, random: Math.random } as const
  */
 export async function reopenEvents(reopener: Reopener, events: readonly ReplayedEvent[]): Promise<void> {
   const { clients, outbox, runs, clock } = reopener
+  const now = clock.now()
   // This comes first, so that the hourly check learns of every event that a killed command has reopened.
-  await logSecondRuns(clients, outbox, { consumer: runs.consumer.name, events, now: clock.now() })
+  await logSecondRuns(clients, outbox, { consumer: runs.consumer.name, events, now })
   let eventIds = events.map(({ eventId }) => eventId)
   // A cancelled transaction has met another command, or throttling. Only a new read shows whether it is still needed.
   for (let tries = 1; ; tries += 1) {
     const found = await runs.read(eventIds)
     const results = await Promise.allSettled(
-      eventIds.map((eventId, at) => found[at]?.state === 'handled' && reopen(reopener, eventId, found[at])),
+      eventIds.map(
+        (eventId, at) => found[at]?.state === 'handled' && reopen(reopener, eventId, found[at], now),
+      ),
     )
     const errors = results.flatMap((result): unknown[] =>
       result.status === 'rejected' ? [result.reason] : [],
@@ -57,13 +60,13 @@ export async function reopenEvents(reopener: Reopener, events: readonly Replayed
 }
 
 async function reopen(
-  { clients, runs, by, clock }: Reopener,
+  { clients, runs, by }: Reopener,
   eventId: string,
   run: HandledRun,
+  now: number,
 ): Promise<void> {
   const { name, inbox } = runs.consumer
   const { tableName: TableName, keys } = inbox
-  const now = clock.now()
   const expiry = { [inbox.ttlAttribute]: Math.ceil(now / 1_000) + inbox.ttlSeconds }
   const reopening = reopeningAttributes({ handledAt: run.at, reopenedAt: now, reopenedBy: by })
   const TransactItems: TransactItem[] = [

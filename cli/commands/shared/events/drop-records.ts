@@ -30,6 +30,11 @@ export interface DropRecord {
   readonly reason: string | null
 }
 
+/** An event can be dropped again after it was sent again, and a scan returns the records in no order. */
+export function findLastDrop(drops: readonly DropRecord[] = []): DropRecord | undefined {
+  return drops.toSorted((a, b) => Date.parse(a.droppedAt) - Date.parse(b.droppedAt)).at(-1)
+}
+
 /** A dead letter's reason can be any word, but it always has a message ID. */
 export function isTimerDrop({ reason, messageId }: DropRecord): boolean {
   return reason === ALL_TIMERS && messageId === null

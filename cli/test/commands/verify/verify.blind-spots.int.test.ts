@@ -73,7 +73,7 @@ it('fails, and resends nothing, if a function gives only some messages to `creat
   expect(await effects('Mixed', 'old')).toEqual([1])
   expect(result).toMatchObject({ code: 1, missing: 0, complete: false, resent: [] })
   expect(countsIn(result)['Mixed']).toEqual({ handled: 2, unknown: 1 })
-  expect(result.errors).toEqual([expect.stringContaining('outbox replay --to Mixed --subscribed --since')])
+  expect(result.errors).toEqual([expect.stringContaining('outbox replay --to Mixed --since')])
 })
 
 it.each([

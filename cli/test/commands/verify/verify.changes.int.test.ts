@@ -14,8 +14,7 @@ const { cloud, assembly, cli, must, commit, publish, effects } = await setUp({ a
 ])
 
 const json = async (...words: string[]) => JSON.parse((await cli([...words, '--json', '--yes'])).out)
-const fill = (name: string, id: string) =>
-  json('replay', '--to', name, '--subscribed', '--aggregate', `Order/${id}`)
+const fill = (name: string, id: string) => json('replay', '--to', name, '--aggregate', `Order/${id}`)
 
 it('repeats nothing that another consumer or a former name has dealt with', async () => {
   await publish(
@@ -44,10 +43,10 @@ it('repeats nothing that another consumer or a former name has dealt with', asyn
   // A replay of all types would also run what Store handled as Stock.
   expect
     .soft((await cli(['verify'])).out.match(/replay --to .* --type \w+/g))
-    .toEqual(['replay --to Billing --subscribed --type Moved', 'replay --to Store --subscribed --type Paid'])
+    .toEqual(['replay --to Billing --type Moved', 'replay --to Store --type Paid'])
   expect.soft(await fill('Post', 'sent')).toMatchObject({ sent: 0, leftOut: { maybeHandled: 1 } })
   expect.soft(await fill('Store', 'bad')).toMatchObject({ sent: 0, leftOut: { dropped: 1 } })
-  const plan = await cli(['replay', '--to', 'Billing', '--subscribed', '--since', result.since, '--dry-run'])
+  const plan = await cli(['replay', '--to', 'Billing', '--since', result.since, '--dry-run'])
   expect.soft(plan.error).toContain('other code')
   // A new name is still the way to rebuild a view.
   expect.soft(await fill('Store', 'placed')).toMatchObject({ sent: 1 })

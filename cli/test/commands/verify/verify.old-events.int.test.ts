@@ -29,7 +29,7 @@ async function run(line: string) {
 it('a new outbox has every event of any range', async () => {
   await publish(order('Placed', 'handled', 1))
   expect(await run('verify --since 60d')).toMatchObject({ code: 0 })
-  expect(await run('replay --since 60d --to Mail --subscribed --yes')).toMatchObject({ code: 0 })
+  expect(await run('replay --since 60d --to Mail --yes')).toMatchObject({ code: 0 })
 })
 
 it('`resume` succeeds after a pause that is shorter than the queue keeps a message', async () => {
@@ -84,7 +84,7 @@ it("a replay needs --include-old for an event that its receiver's inbox has forg
     code: 1,
     error: expect.stringContaining('add --include-old'),
   })
-  const subscribed = await run(`${replay} --since 30d --to Brief --subscribed`)
+  const subscribed = await run(`${replay} --since 30d --to Brief`)
   expect(subscribed).toMatchObject({ code: 0, out: expect.stringContaining('1 perhaps handled') })
   expect(subscribed.error).not.toContain('what a replay sent it')
   // Mail still remembers its events, and Brief takes no replays from the bus.
@@ -142,7 +142,7 @@ describe('an outside effect whose try has failed, and whose message was lost', (
       code: 1,
       error: expect.stringContaining(`Mail first tried ${eventId} over 23 h`),
     })
-    expect(await run('replay --aggregate Order/tried --to Mail --subscribed --yes')).toMatchObject({
+    expect(await run('replay --aggregate Order/tried --to Mail --yes')).toMatchObject({
       out: expect.stringContaining('1 perhaps handled'),
     })
     // Mail takes no replays from the bus.
