@@ -85,4 +85,8 @@ it("a renamed type's timers are missing until a consumer gets them, or their typ
   await cloud.clock.skip('70m')
   expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
   expect(countsIn(await verify())['Billing']).toEqual({ handled: 2, dropped: 2, earlier: 2 })
+
+  await cloud.deploy(assembly([AUDIT, billing('CardExpires')]))
+  const { out } = await cli('replay --to Billing --type CardExpires --since 1d --dry-run --json'.split(' '))
+  expect(JSON.parse(out)).toMatchObject({ events: 0, leftOut: { dropped: 2 } })
 })

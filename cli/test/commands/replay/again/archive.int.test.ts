@@ -7,7 +7,7 @@ import { setUp } from './set-up.js'
 
 const keys = { partitionKey: 'pk' }
 const { cloud, provider, cli, publish, during, replay, calls, purge } = await setUp(
-  { customEventBus: true, keys, archive: true, retention: Duration.days(1) },
+  { customEventBus: true, keys, archive: true, retention: Duration.hours(25) },
   [{ name: 'Mail', effects: 'outside', props: { fifo: true } }],
 )
 
@@ -21,7 +21,7 @@ it('runs archived and recent events again, and the hourly check follows a second
   let ids = []
   const range = await during(async () => {
     ids = await publish(['archived', 'lost'], { keys })
-    await cloud.clock.skip('27h')
+    await cloud.clock.skip('28h')
     await publish(['recent'], { keys })
   })
   provider.statusOf = (_, id) => (id === 'lost' ? 503 : 200)
