@@ -41,6 +41,8 @@ it("a renamed type's timers are missing until a consumer gets them, or their typ
     timer('Unused', 'nobody', 10),
   )
   await cloud.deploy(assembly([AUDIT, billing()]))
+  // A timer that is written within the deployment's last moment still counts as Billing's.
+  await cloud.clock.advance('2s')
   await publish(
     timer('InvoiceDue', 'new', 10),
     timer('PaymentDue', 'afterwards', 10),

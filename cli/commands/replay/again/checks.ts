@@ -125,7 +125,7 @@ function describeForgotten({ runs, subscription, filters, clock }: SecondRunRequ
   if (earlier.some((one) => one.name && (one.name !== today?.name || one.inboxTable !== today.inboxTable)))
     findings.push({
       kind: 'elsewhere',
-      text: `${name} has had another inbox since that time. What only that inbox knows is left out, until ${inlineCommand('recover')} has copied it`,
+      text: `${name} has had another inbox since that time. What only that inbox knows is left out. ${inlineCommand('doctor')} says if it still has to be copied`,
     })
   return findings
 }

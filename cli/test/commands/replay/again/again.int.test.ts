@@ -275,7 +275,8 @@ it('runs what was handled under other `effects`, and remembers a second run afte
   expect(provider.calls.at(-1)).toMatchObject({ name: 'Books', id: 'changed', wasTried: true })
 
   await cloud.deploy(assembly([MAIL, { ...books, name: 'Ledger', formerName: 'Books' }, ...OTHERS]))
-  expect(await cli('recover --from inbox:Books --yes')).toMatchObject({ code: 0 })
+  const recovered = await cli('recover Ledger --from inbox:Books --yes')
+  expect(recovered.code, recovered.error).toBe(0)
   const both = range.replace(/--until .*/, `--until ${now()}`)
   expect(await replay(`--to Ledger --again ${both}`)).toMatchObject({ sent: 0, leftOut: { ranAgain: 1 } })
 })

@@ -7,7 +7,7 @@ import { setUp } from './set-up.js'
 
 const keys = { partitionKey: 'pk' }
 const { cloud, provider, cli, publish, during, replay, calls, purge } = await setUp(
-  { customEventBus: true, keys, archive: true, retention: Duration.hours(25) },
+  { customEventBus: true, keys, archive: true, verify: true, retention: Duration.hours(25) },
   [{ name: 'Mail', effects: 'outside', props: { fifo: true } }],
 )
 
