@@ -156,7 +156,7 @@ export const JSON_DOCUMENTS: Readonly<Record<string, JsonDocument>> = {
     },
     notes: [
       '`unreadObjects` counts archive objects with a wrong name. If `--to` left events out, `leftOut` counts them as `unwanted`, `handled`, `dropped`, `skipped`, `maybeHandled` or `maybeUnwanted`.',
-      'With `--again`, `leftOut.ranAgain` counts the second runs that have succeeded, and `leftOut.triedAgain` the outside effects that were tried without success so far.',
+      'With `--again`, `leftOut.ranAgain` counts the second runs that have succeeded, and `leftOut.sentAgain` those that were sent and are not handled yet.',
     ],
   },
   'replay --history': { fields: { document: 'replays, unreadable, hasMore' } },

@@ -11,6 +11,7 @@ import { takesOnlySources } from '../../shared/deployment/sources.js'
 import { describeDeletedEvents } from '../../shared/rows/deleted-events.js'
 import { ageText, isoTime, listFirst, plural } from '../../text.js'
 import type { Finding } from '../results.js'
+import type { Run } from './handled-runs.js'
 import type { SecondRunRequest, SecondRunSource } from './source.js'
 
 interface Survey {
@@ -21,6 +22,8 @@ interface Survey {
   /** How many events an earlier command has reopened, and this one sends. */
   reopened: number
   ranAgain: number
+  /** How many events match the filters, whether they are sent or not. */
+  matched: number
   /** The chosen events that the source does not have. */
   readonly unfound: Set<string>
 }
@@ -39,6 +42,7 @@ export async function checkSecondRuns(
 ): Promise<Finding[]> {
   const survey = await surveyEvents(source, request)
   return [
+    ...describeNoMatch(survey, request),
     ...describeRepeats(survey, request),
     ...describeNamed(survey, request),
     ...describeForgotten(request),
@@ -55,6 +59,7 @@ async function surveyEvents(
     second: 0,
     reopened: 0,
     ranAgain: 0,
+    matched: 0,
     unfound: new Set(eventIds),
   }
   const written = { since: filters.since, until: filters.until }
@@ -63,6 +68,7 @@ async function surveyEvents(
     const { event, run, leftOut } = item
     if (matchesFilters(event, written)) survey.unfound.delete(event.eventId)
     if (!matchesFilters(event, filters)) continue
+    survey.matched += 1
     if (run.state === 'ranAgain') survey.ranAgain += 1
     if (leftOut !== undefined) continue
     if (run.state === 'reopened') survey.reopened += 1
@@ -73,8 +79,13 @@ async function surveyEvents(
   return survey
 }
 
+function describeNoMatch({ matched }: Survey, { runs, eventIds }: SecondRunRequest): Finding[] {
+  const text = `${runs.consumer.name} handled ${plural(eventIds.size, 'event')} in that range, but this outbox has none of them that matches your filters`
+  return matched === 0 ? [{ kind: 'refusal', text }] : []
+}
+
 function describeRepeats({ byType, second, reopened }: Survey, { runs }: SecondRunRequest): Finding[] {
-  const { name, effects, canPublish } = runs.consumer
+  const { name, effects, canPublish, mappingState } = runs.consumer
   const findings: Finding[] = []
   const warn = (text: string): number => findings.push({ kind: 'warning', text })
   if (byType.size > 0) {
@@ -86,8 +97,9 @@ function describeRepeats({ byType, second, reopened }: Survey, { runs }: SecondR
     warn(`for ${plural(second, 'event')} of those, the run in this range was already a second one`)
   if (reopened > 0)
     warn(
-      `an earlier command reopened ${plural(reopened, 'event')} that ${name} has yet to handle. Sending those again repeats nothing`,
+      `an earlier command reopened ${plural(reopened, 'event')} that ${name} has yet to handle, so those are sent too`,
     )
+  if (mappingState === 'Disabled') warn(`${name} is paused, so its events wait until you resume it`)
   if (canPublish && byType.size + reopened > 0)
     findings.push({
       kind: 'mayPublish',
@@ -130,33 +142,28 @@ function describeForgotten({ runs, subscription, filters, clock }: SecondRunRequ
   return findings
 }
 
-/** An event that this outbox lacks is gone, or is another publisher's. It is surely another's if it cannot have expired here. */
+/** An event that this outbox lacks is gone, or is another publisher's. If it cannot have expired here, it is most likely another's. */
 async function describeUnfound(
   { unfound }: Survey,
   { deployment, runs, subscription, clock }: SecondRunRequest,
 ): Promise<Finding[]> {
+  const isOwed = (run: Run | undefined): boolean =>
+    run?.state === 'handled' || (run?.state === 'reopened' && !run.isSent)
   const owed: string[] = []
   for (const eventIds of chunk([...unfound], BATCH_GET_MAX_KEYS)) {
     const found = await runs.read(eventIds)
-    owed.push(...eventIds.filter((_, at) => found[at] !== undefined && found[at].state !== 'ranAgain'))
+    owed.push(...eventIds.filter((_, at) => isOwed(found[at])))
   }
   if (owed.length === 0) return []
   const sources = parseSources(deployment.outbox.environment)
   const hasOtherSources = !subscription.patterns.every((pattern) => takesOnlySources(pattern, sources))
   const written = rangeAroundIds(owed)
-  const lacks = `This outbox lacks ${plural(owed.length, 'event')} that ${runs.consumer.name} handled in that range`
-  const other = "repeat the command with that outbox's --stack or --outbox"
-  if (
-    hasOtherSources &&
-    written &&
-    (await describeDeletedEvents(deployment, written, clock.now())) === undefined
-  )
-    return [
-      {
-        kind: 'elsewhere',
-        text: `${lacks}, such as ${owed[0]}. If another outbox has published them, ${other}`,
-      },
-    ]
-  const text = `${lacks}: ${owed.slice(0, MAX_FAILED_NAMED).join(', ')}${owed.length > MAX_FAILED_NAMED ? ' and more' : ''}. Their rows have expired or were erased, or else they are not this outbox's. If they are another outbox's, ${other}`
-  return [{ kind: 'shortfall', text }]
+  const isElsewhere =
+    hasOtherSources && written && !(await describeDeletedEvents(deployment, written, clock.now()))
+  const named = `${owed.slice(0, MAX_FAILED_NAMED).join(', ')}${owed.length > MAX_FAILED_NAMED ? ' and more' : ''}`
+  const lacks = `This outbox lacks ${plural(owed.length, 'event')} that ${runs.consumer.name} handled in that range: ${named}`
+  const other = 'If another outbox has published them, repeat the command with its --stack or --outbox'
+  return isElsewhere
+    ? [{ kind: 'elsewhere', text: `${lacks}. ${other}. What the last outbox still lacks is gone` }]
+    : [{ kind: 'shortfall', text: `${lacks}. Their rows may have expired, or were erased. ${other}` }]
 }

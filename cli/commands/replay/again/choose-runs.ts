@@ -5,6 +5,7 @@ import { ignoreDenials } from '../../denied-reads.js'
 import { CliError, isDenied } from '../../errors.js'
 import { filterText } from '../../filter-options.js'
 import type { Feedback } from '../../operation.js'
+import { inlineCommand } from '../../printed-command.js'
 import { type ConsumerAddress, explainReadError } from '../../shared/deployment/consumer.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
 import { plural } from '../../text.js'
@@ -49,7 +50,7 @@ export async function chooseRuns(
   })
   if (eventIds.size === 0)
     throw new CliError(
-      `The inbox of ${name} has no event that it handled ${filterText({ ...range, eventTypes, eventId })}. To send what it has not handled, leave out --again`,
+      `The inbox of ${name} has no event that it handled ${filterText({ ...range, eventTypes, eventId })}. After a rename, ${inlineCommand('doctor')} shows how to copy its former inbox. To send what it has not handled, leave out --again`,
     )
   // An ID without a time is not one of an outbox's.
   const timed = [...eventIds].filter((id) => eventTime(id) !== undefined)

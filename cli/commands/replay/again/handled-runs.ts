@@ -3,7 +3,8 @@
 // has not handled. So the consumer needs to know nothing of second runs, and no message can ask for one.
 //
 // The inbox also gets a *reopening*, with the time of the run that was taken back. While that time is in the range, the event
-// is not reopened again. So the same command can be repeated, and only sends what a killed run has left unsent.
+// is not reopened again. Once the event is sent, the reopening says so. So the same command can be repeated, and only sends
+// what a killed run has left unsent.
 //
 // This file reads which state each event is in.
 
@@ -37,8 +38,8 @@ export interface HandledRun {
 
 export type Run =
   | HandledRun
-  /** An earlier command has taken the run back. With `firstTriedAt`, an outside handler has been called since. */
-  | { readonly state: 'reopened'; readonly reopening: Reopening; readonly firstTriedAt?: number }
+  /** An earlier command has taken the run back. It is `isSent` if the queue has accepted the event, or the handler has got it. */
+  | { readonly state: 'reopened'; readonly reopening: Reopening; readonly isSent: boolean }
   | { readonly state: 'ranAgain' }
 
 export type ConsumerWithInbox = Consumer & { readonly inbox: InboxTable }
@@ -115,7 +116,11 @@ export class HandledRuns {
     )
       return times.length > 0
         ? { state: 'ranAgain' }
-        : { state: 'reopened', reopening, firstTriedAt: firstTryIn(effect) }
+        : {
+            state: 'reopened',
+            reopening,
+            isSent: reopening.isSent === true || firstTryIn(effect) !== undefined,
+          }
     const at = times.find((time) => this.#includes(time))
     if (at === undefined) return undefined
     const isSecond = reopening !== undefined && reopening.handledAt < at

@@ -1,9 +1,14 @@
 // Takes back the inbox's records of the events that are about to be sent. `handled-runs.ts` explains the whole.
 
-import { TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
+import { PutCommand, TransactWriteCommand } from '@aws-sdk/lib-dynamodb'
 import { FAILED_TRY_LOCK } from '../../../../lib/consumer/inbox/effect-records.js'
-import { effectKey, INBOX_ATTRIBUTE, inboxKey } from '../../../../lib/consumer/inbox/inbox-store.js'
-import { errorName } from '../../../../lib/errors.js'
+import {
+  effectKey,
+  INBOX_ATTRIBUTE,
+  type InboxTable,
+  inboxKey,
+} from '../../../../lib/consumer/inbox/inbox-store.js'
+import { errorName, isConditionFailure } from '../../../../lib/errors.js'
 import type { TransactItem } from '../../../../lib/outbox/transact-item.js'
 import { backoff } from '../../../../lib/util/backoff.js'
 import type { Clock } from '../../../../lib/util/clock.js'
@@ -13,10 +18,15 @@ import type { AwsClients } from '../../shared/aws/clients.js'
 import type { OutboxResources } from '../../shared/aws/find-outbox.js'
 import { explainReadError } from '../../shared/deployment/consumer.js'
 import { logSecondRuns } from '../../shared/events/second-run-log.js'
-import { reopeningAttributes, reopeningKey } from '../../shared/outcomes/reopenings.js'
-import type { HandledRun, HandledRuns, Item } from './handled-runs.js'
+import {
+  type Reopening,
+  readReopenings,
+  reopeningAttributes,
+  reopeningKey,
+} from '../../shared/outcomes/reopenings.js'
+import type { ConsumerWithInbox, HandledRun, HandledRuns, Item } from './handled-runs.js'
 
-interface Reopener {
+export interface Reopener {
   readonly clients: AwsClients
   readonly outbox: OutboxResources
   readonly runs: HandledRuns
@@ -67,10 +77,9 @@ async function reopen(
 ): Promise<void> {
   const { name, inbox } = runs.consumer
   const { tableName: TableName, keys } = inbox
-  const expiry = { [inbox.ttlAttribute]: Math.ceil(now / 1_000) + inbox.ttlSeconds }
-  const reopening = reopeningAttributes({ handledAt: run.at, reopenedAt: now, reopenedBy: by })
+  const reopening = { handledAt: run.at, reopenedAt: now, reopenedBy: by }
   const TransactItems: TransactItem[] = [
-    { Put: { TableName, Item: { ...reopeningKey(name, eventId, keys), ...reopening, ...expiry } } },
+    { Put: { TableName, Item: reopeningItem(runs.consumer, eventId, reopening) } },
   ]
   if (run.record !== undefined) {
     const condition = ifUnchanged(run.record, [INBOX_ATTRIBUTE.handledAt])
@@ -79,13 +88,47 @@ async function reopen(
   if (run.effect !== undefined) {
     // This is the record of a paused try. So the handler gets `wasTried`, and `giveUpAfter` counts from its next try.
     const { effectStatus, inProgressUntil } = INBOX_ATTRIBUTE
-    const tried = { [effectStatus]: 'INPROGRESS', [inProgressUntil]: FAILED_TRY_LOCK, ...expiry }
+    const tried = {
+      [effectStatus]: 'INPROGRESS',
+      [inProgressUntil]: FAILED_TRY_LOCK,
+      ...expiryAfter(now, inbox),
+    }
     const condition = ifUnchanged(run.effect, [effectStatus, inProgressUntil, inbox.ttlAttribute])
     TransactItems.push({
       Put: { TableName, Item: { ...effectKey(name, eventId, keys), ...tried }, ...condition },
     })
   }
   await clients.documents.send(new TransactWriteCommand({ TransactItems }))
+}
+
+/** Notes that the queue has accepted these events, so that a repeated command leaves them out. @throws the SDK's error */
+export async function markSent(
+  { clients, runs: { consumer } }: Reopener,
+  events: readonly ReplayedEvent[],
+): Promise<void> {
+  const eventIds = events.map(({ eventId }) => eventId)
+  const reopenings = await readReopenings(clients, consumer, eventIds)
+  const marks = eventIds.map(async (eventId, at) => {
+    const reopening = reopenings[at]
+    if (reopening === undefined || reopening.isSent) return
+    const Item = reopeningItem(consumer, eventId, { ...reopening, isSent: true })
+    const condition = ifUnchanged(Item, [INBOX_ATTRIBUTE.handledAt])
+    await clients.documents
+      .send(new PutCommand({ TableName: consumer.inbox.tableName, Item, ...condition }))
+      .catch((error: unknown) => {
+        if (!isConditionFailure(error)) throw error
+      })
+  })
+  await Promise.all(marks)
+}
+
+function reopeningItem({ name, inbox }: ConsumerWithInbox, eventId: string, reopening: Reopening): Item {
+  const key = reopeningKey(name, eventId, inbox.keys)
+  return { ...key, ...reopeningAttributes(reopening), ...expiryAfter(reopening.reopenedAt, inbox) }
+}
+
+function expiryAfter(time: number, { ttlAttribute, ttlSeconds }: InboxTable): Item {
+  return { [ttlAttribute]: Math.ceil(time / 1_000) + ttlSeconds }
 }
 
 /** Fails if another command has reopened the event since it was read, even if the event has run again since. */

@@ -5,7 +5,6 @@ import type { ReplayFilters } from '../../../replay/filters.js'
 import type { LeftOutReason } from '../../../replay/replay-plan.js'
 import type { ReplayedEvent } from '../../../replay/replayed-event.js'
 import { inBatches, type ReplaySource, type SourceItem } from '../../../replay/source.js'
-import { oldTriesBefore } from '../../shared/consumers/old-tries.js'
 import { type Deployment, once } from '../../shared/deployment/deployment.js'
 import { type Subscription, wantsNow } from '../../shared/deployment/expected-delivery.js'
 import { type DropRecord, readOrScanRecords } from '../../shared/events/drop-records.js'
@@ -64,12 +63,12 @@ async function markBatch(
   })
 }
 
-/** Undefined means that the event is sent. A reopened event may be queued already, but the inbox skips a duplicate. */
+/** Undefined means that the event is sent. */
 function whyLeftOut(
   event: ReplayedEvent,
   run: Run,
   drops: readonly DropRecord[],
-  { runs, subscription, filters, includeOld, clock }: SecondRunRequest,
+  { subscription, filters, includeOld }: SecondRunRequest,
 ): LeftOutReason | undefined {
   if (run.state === 'ranAgain') return 'ranAgain'
   // Without a handler, the event would lose its record for nothing.
@@ -77,13 +76,10 @@ function whyLeftOut(
   const isNamed = filters.eventId !== undefined
   if (!isNamed && wantsNow(subscription, toCandidate(event)) === 'no') return 'unwanted'
   if (run.state === 'handled') return undefined
-  if (!isNamed && drops.some((drop) => isStillDropped(drop, run.reopening))) return 'dropped'
-  if (run.firstTriedAt === undefined) return undefined
-  // The event has arrived. A duplicate of a dead letter would repeat its call.
-  if (!isNamed) return 'triedAgain'
-  return run.firstTriedAt < oldTriesBefore(runs.consumer, clock.now()) && !includeOld
-    ? 'maybeHandled'
-    : undefined
+  const isDropped = drops.some((drop) => isStillDropped(drop, run.reopening))
+  if (isDropped && !(isNamed && includeOld)) return 'dropped'
+  // If the second run fails, a duplicate would repeat its call, and make another dead letter.
+  return run.isSent && !includeOld ? 'sentAgain' : undefined
 }
 
 async function readOwnDrops({ deployment: { clients, outbox }, runs }: SecondRunRequest): Promise<Drops> {

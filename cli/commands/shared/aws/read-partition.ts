@@ -10,17 +10,19 @@ type Item = Record<string, unknown>
  * Reads all items of a partition consistently, in descending order. In a table without a sort key, their keys are
  * `<partition>#<sort>`. That takes a scan of the table's keys, and the items are then in no order.
  *
+ * @param from saves reading the items with a lower sort key, if the table has one
  * @throws the SDK's error
  */
 export async function readPartition(
   { documents }: Pick<AwsClients, 'documents'>,
   table: Pick<OutboxResources, 'tableName' | 'keys'>,
   partition: string,
+  from?: string,
 ): Promise<Item[]> {
-  const hasSortKey = table.keys.sortKey !== undefined
+  const { partitionKey, sortKey } = table.keys
+  const hasSortKey = sortKey !== undefined
   const request = {
     TableName: table.tableName,
-    ExpressionAttributeNames: { '#key': table.keys.partitionKey },
     ConsistentRead: true,
   }
   const pages = paginate('LastEvaluatedKey', (ExclusiveStartKey?: Item) =>
@@ -28,8 +30,12 @@ export async function readPartition(
       ? documents.send(
           new QueryCommand({
             ...request,
-            KeyConditionExpression: '#key = :key',
-            ExpressionAttributeValues: { ':key': partition },
+            KeyConditionExpression: `#key = :key${from === undefined ? '' : ' AND #sort >= :from'}`,
+            ExpressionAttributeNames: {
+              '#key': partitionKey,
+              ...(from !== undefined && { '#sort': String(sortKey) }),
+            },
+            ExpressionAttributeValues: { ':key': partition, ...(from !== undefined && { ':from': from }) },
             ScanIndexForward: false,
             ExclusiveStartKey,
           }),
@@ -37,6 +43,7 @@ export async function readPartition(
       : documents.send(
           new ScanCommand({
             ...request,
+            ExpressionAttributeNames: { '#key': partitionKey },
             Select: 'SPECIFIC_ATTRIBUTES',
             ProjectionExpression: '#key',
             FilterExpression: 'begins_with(#key, :prefix)',

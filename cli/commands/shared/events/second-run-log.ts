@@ -87,7 +87,7 @@ export async function readSecondRuns(
   const from = Math.max(since, now - lifetimeOf(outbox))
   const [head] = await getItems(clients, outbox, [keyAttributes(headOf(partition), outbox.keys)])
   if (head === undefined || Number(head[LAST_AT]) < from) return []
-  const items = await readPartition(clients, outbox, partition)
+  const items = await readPartition(clients, outbox, partition, new Date(from).toISOString())
   return items
     .flatMap((item) => (item[ENTRY] as SecondRunEntry | undefined) ?? [])
     .filter(({ at }) => at >= from)

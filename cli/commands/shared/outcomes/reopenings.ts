@@ -15,23 +15,27 @@ export interface Reopening {
   readonly reopenedAt: number
   /** The operator's ARN. `recover` may not read it, so its copy of an inbox has none. */
   readonly reopenedBy?: string
+  /** The consumer's queue has accepted the event since. */
+  readonly isSent?: boolean
 }
 
 /** Comes before the event's ID in the key. */
 export const REOPENING_MARK = 'AGAIN#'
 const REOPENED_BY = 'obReopenedBy'
+const IS_SENT = 'obIsSent'
 
 export function reopeningKey(consumer: string, eventId: string, keys: KeyNames): Record<string, string> {
   return inboxKey(consumer, `${REOPENING_MARK}${eventId}`, keys)
 }
 
 /** Both times have names that `grantRecover` lets a scan read. */
-export function reopeningAttributes({ handledAt, reopenedAt, reopenedBy }: Required<Reopening>): Item {
+export function reopeningAttributes({ handledAt, reopenedAt, reopenedBy, isSent }: Reopening): Item {
   return {
     outboxItem: 'reopening',
     [INBOX_ATTRIBUTE.handledAt]: new Date(handledAt).toISOString(),
     [INBOX_ATTRIBUTE.startedAt]: new Date(reopenedAt).toISOString(),
-    [REOPENED_BY]: reopenedBy,
+    ...(reopenedBy !== undefined && { [REOPENED_BY]: reopenedBy }),
+    ...(isSent && { [IS_SENT]: true }),
   }
 }
 
@@ -41,6 +45,7 @@ export function parseReopening(item: Item | undefined): Reopening | undefined {
     handledAt: Date.parse(String(item[INBOX_ATTRIBUTE.handledAt])),
     reopenedAt: Date.parse(String(item[INBOX_ATTRIBUTE.startedAt])),
     reopenedBy: item[REOPENED_BY] as string | undefined,
+    isSent: item[IS_SENT] === true,
   }
 }
 

@@ -43,6 +43,7 @@ async function check({
   hasRestarted = false,
   handlerAge = 0,
   oldestMessageAge = 0,
+  isReopened = false,
   mappingState = 'Enabled',
   options = {},
 }) {
@@ -60,6 +61,7 @@ async function check({
   const record = { ...effectKey('Mail', 'e1', inbox.keys), [INBOX_ATTRIBUTE.effectStatus]: effect }
   const stored = { pk: 'INBOX-ORDER#Mail#Order#1', obVersion: reached, obIndex: 0, obCount: 1 }
   const items = [...(effect === '' ? [] : [record]), ...(reached === 0 ? [] : [stored])]
+  if (isReopened) items.push({ pk: 'INBOX#Mail#AGAIN#e1', obStartedAt: new Date(START - HOUR).toISOString() })
   table.on(BatchGetCommand).resolves({ Responses: { inbox: items } })
   table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
   const denial = Object.assign(new Error('denied'), { name: 'AccessDeniedException' })
@@ -278,4 +280,9 @@ it('still reports an event that it keeps, although the event has left the queue 
   const { checkAgain } = await check(GO_AHEAD)
   const found = await checkAgain([{ eventId: 'e1', reason: null } as ShownLetter])
   expect([found.kept, listNotReached(found)]).toEqual([['e1'], [expect.stringContaining('run it again')]])
+})
+
+it('awaits an event that is older than any message, if `replay --again` has just sent it', async () => {
+  const old = { age: 20 * DAY, hasHold: false }
+  expect([await isAwaited(old), await isAwaited({ ...old, isReopened: true })]).toEqual([false, true])
 })

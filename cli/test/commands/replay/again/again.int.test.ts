@@ -102,6 +102,10 @@ it('is narrowed by the other filters', async () => {
   })
   for (const filter of ['--aggregate Order/n1', '--type Paid', '--context tenant=acme'])
     expect(await replay(`--to Mail --again ${range} ${filter}`), filter).toMatchObject({ code: 0, sent: 1 })
+  expect(await replay(`--to Mail --again ${range} --aggregate Order/typo`)).toMatchObject({
+    code: 1,
+    error: expect.stringContaining('matches your filters'),
+  })
   expect(calls('Mail', 'n1', 'n2', 'n3', 'n4')).toEqual([2, 1, 2, 2])
 })
 
@@ -129,28 +133,36 @@ it('lets two operators at once run each event once more', async () => {
   expect(new Set([...calls('Mail', ...ids), ...(await commits('Books', ...ids))])).toEqual(new Set([2]))
 })
 
-it('leaves a second run alone that has failed or was dropped, unless it is named', async () => {
-  let ids = []
-  const range = await during(async () => {
-    ids = await publish(['dead', 'dropped'])
-  })
-  answer(() => 400)
-  await replay(`--to Mail --again ${range}`)
-  expect(await noteOf('dead', 'Mail')).toMatchObject({
-    state: 'dead',
-    note: expect.stringContaining('An earlier run'),
-  })
-  expect(await cli(`drop ${ids[1]} --consumer Mail --yes`)).toMatchObject({ code: 0 })
-  provider.statusOf = () => 200
-  expect(await replay(`--to Mail --again ${range}`)).toMatchObject({
-    sent: 0,
-    leftOut: { triedAgain: 1, dropped: 1 },
-  })
+it.each(['Mail', 'Books'])(
+  'leaves a second run of %s alone that is dead or dropped, unless it is forced',
+  async (name) => {
+    const orders = [`dead-${name}`, `dropped-${name}`]
+    let ids = []
+    const range = await during(async () => {
+      ids = await publish(orders)
+    })
+    answer(() => 400)
+    await replay(`--to ${name} --again ${range}`)
+    expect(await noteOf(orders[0], name)).toMatchObject({
+      state: 'dead',
+      note: expect.stringContaining('An earlier run'),
+    })
+    expect(await cli(`drop ${ids[1]} --consumer ${name} --yes`)).toMatchObject({ code: 0 })
+    provider.statusOf = () => 200
+    for (const flags of [range, `--event ${ids[0].toUpperCase()} --event ${ids[1]}`])
+      expect(await replay(`--to ${name} --again ${flags}`)).toMatchObject({
+        sent: 0,
+        leftOut: { sentAgain: 1, dropped: 1 },
+      })
 
-  expect(await cli('redrive --consumer Mail --all --yes')).toMatchObject({ code: 0 })
-  expect(await replay(`--to Mail --again --event ${ids[1]}`)).toMatchObject({ code: 0, sent: 1 })
-  expect(calls('Mail', 'dead', 'dropped')).toEqual([2, 2])
-})
+    expect(await cli(`redrive --consumer ${name} --all --yes`)).toMatchObject({ code: 0 })
+    expect(await replay(`--to ${name} --again --event ${ids[1]} --include-old`)).toMatchObject({
+      code: 0,
+      sent: 1,
+    })
+    expect(calls(name, ...orders)).toEqual([2, 2])
+  },
+)
 
 it('names an event whose row is gone, keeps its record, and sends the rest', async () => {
   let gone = ''

@@ -16,7 +16,7 @@ const CONSUMERS = [
 
 const { cloud, provider, cli, publish, during, calls, commits } = await setUp({ verify: false }, CONSUMERS)
 /** More than a command makes from its first write on. */
-const MAX_CALLS = 30
+const MAX_CALLS = 36
 const isCommand = ({ caller }) => caller.name === cloud.logicalId('Shop/OnCall')
 const isFirstWrite = ({ operation }) => operation === 'PutItem'
 

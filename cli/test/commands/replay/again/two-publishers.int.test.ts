@@ -26,7 +26,7 @@ it("runs each publisher's events with a command of its own, and both succeed", a
   expect(await replay(`--to Mail --again ${range} --outbox Shop-Outbox`)).toMatchObject({
     code: 0,
     sent: 1,
-    error: expect.stringMatching(/lacks 1 event.*If another outbox has published them/),
+    error: expect.stringMatching(/lacks 1 event.*[0-9a-f]{12}\. If another outbox has published them/),
   })
   expect(calls('Mail', 'ours', 'theirs')).toEqual([2, 1])
   const second = await replay(`--to Mail --again ${range} --outbox Billing`)
