@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { setUpDeadLetters } from '../../cli/test/commands/shared/consumers/set-up.js'
 import { DeadLetterBucket } from '../../lib/dead-letter/dead-letter-bucket.js'
 import { keptLetter, parseKeptText } from '../../lib/dead-letter/kept-letter.js'
-import { recording } from './set-up-formats.js'
+import { NOW, recording } from './set-up-formats.js'
 import { STACK_RECORDINGS, type StackRecording } from './stack-recordings.js'
 
 function setUp(queued: readonly Message[], kept: StackRecording['kept'], isFifo = false) {
@@ -94,6 +94,19 @@ describe.each(STACK_RECORDINGS.filter(({ kept }) => kept.length > 0))(
       expect(await bucket.deleteBefore(Date.parse(rejected.sentAt) + 1)).toBe(1)
       expect([...objects.values()]).toEqual([expect.stringContaining('GapNotFilled')])
     })
+  },
+)
+
+it.each(['SaveRefused', 'ReturnedRedirect'])(
+  "format 13's letter with the reason %s is listed, and redriven whole",
+  async (reason) => {
+    const letter = recording(13).deadLetters?.[reason]
+    const Attributes = { SentTimestamp: String(NOW) }
+    const queued = [{ ...letter, MessageId: 'm', ReceiptHandle: 'm', Attributes }]
+    expect(await setUp(queued, []).reasons()).toEqual([reason])
+    const { redrive, sentMessages } = setUp(queued, [])
+    expect((await redrive()).code).toBe(0)
+    expect(sentMessages()).toMatchObject([{ MessageBody: letter?.Body }])
   },
 )
 

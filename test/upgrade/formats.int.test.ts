@@ -33,16 +33,18 @@ import {
 } from './set-up-formats.js'
 
 // Today's code reads the rows and the inbox items of each format. Formats 7 to 9 changed none of them. What those
-// formats added has test files of its own.
+// formats added has test files of its own, and so has what format 13 added.
 
 const engine = setUpFormats()
 
 // If this fails, you have changed what is stored. That is a new format, which needs a recording of its own.
 it("the newest recording is what today's code writes", async () => {
-  expect(masked(await record(engine))).toEqual(masked(recording(12)))
+  // The commands wrote the replays' records, which replay-records.int.test.ts reads and writes again.
+  const { replays: _, ...recorded } = recording(13)
+  expect(masked(await record(engine))).toEqual(masked(recorded))
 })
 
-describe.each([1, 2, 3, 4, 5, 6, 10, 11, 12])('with the rows of format %i', (format) => {
+describe.each([1, 2, 3, 4, 5, 6, 10, 11, 12, 13])('with the rows of format %i', (format) => {
   const { rows, mixed, inProgress } = recording(format)
 
   it("a consumer handles an aggregate in order, and continues with today's events", async () => {
@@ -72,7 +74,7 @@ describe.each([1, 2, 3, 4, 5, 6, 10, 11, 12])('with the rows of format %i', (for
   })
 })
 
-describe.each([3, 4, 5, 6, 10, 11, 12])('in format %i', (format) => {
+describe.each([3, 4, 5, 6, 10, 11, 12, 13])('in format %i', (format) => {
   const { rows, holding = [], operated, transformed = [], request: requested, tries } = recording(format)
 
   it('a held event is handled from its copy, and not again from its message', async () => {
@@ -116,7 +118,7 @@ describe.each([3, 4, 5, 6, 10, 11, 12])('in format %i', (format) => {
 
 const positionIn = (inbox: readonly Item[] = []) => inbox.filter(({ sk }) => sk === 'ORDER')
 
-describe.each([4, 5, 6, 10, 11, 12])("with format %i's marks in the inbox", (format) => {
+describe.each([4, 5, 6, 10, 11, 12, 13])("with format %i's marks in the inbox", (format) => {
   const { rows, failing, unheld, unstarted, unordered = [], holding } = recording(format)
 
   /** Delivers today's events with these versions to a consumer that starts anywhere. */
@@ -165,7 +167,7 @@ it("format 6's drop of a missing event is read and written whole", async () => {
   ])
 })
 
-describe.each([11, 12])('in format %i', (format) => {
+describe.each([11, 12, 13])('in format %i', (format) => {
   const { rows, tenantRequest, user, failedTry, scheduled = [], stopped } = recording(format)
 
   it("a failed try's record lets the next try run, but not a retry that comes too late", async () => {
@@ -216,18 +218,21 @@ describe.each([11, 12])('in format %i', (format) => {
   })
 })
 
-it('in format 12, a published row in the index waits for nothing but its TTL', async () => {
-  const { indexed = {} } = recording(12)
-  const table = await tableWith(engine, [indexed])
-  const [, region = ''] = String(indexed['obShard']).split('#')
-  const backlog = await countBacklog(new OwnerIndex(table.client, table), region)
-  expect(backlog).toMatchObject({ pending: 0, waitingForArchive: 0, lowerBounds: [] })
-  expect(backlog.empty).not.toContain(indexed['obShard'])
-  expect(Number(indexed[table.ttlAttribute]) * 1_000).toBe(fenceTime(String(indexed['obDue'])))
-})
+it.each([12, 13])(
+  'in format %i, a published row in the index waits for nothing but its TTL',
+  async (format) => {
+    const { indexed = {} } = recording(format)
+    const table = await tableWith(engine, [indexed])
+    const [, region = ''] = String(indexed['obShard']).split('#')
+    const backlog = await countBacklog(new OwnerIndex(table.client, table), region)
+    expect(backlog).toMatchObject({ pending: 0, waitingForArchive: 0, lowerBounds: [] })
+    expect(backlog.empty).not.toContain(indexed['obShard'])
+    expect(Number(indexed[table.ttlAttribute]) * 1_000).toBe(fenceTime(String(indexed['obDue'])))
+  },
+)
 
-it("in format 12, a message with a FIFO replay's attribute is a replay", async () => {
-  const { rows, marks } = recording(12)
+it.each([12, 13])("in format %i, a message with a FIFO replay's attribute is a replay", async (format) => {
+  const { rows, marks } = recording(format)
   const seen: boolean[] = []
   for (const mark of [marks?.sentAgain, marks?.replay]) {
     const consumer = mailer(await engine.table(), ({ isReplay }) => {
@@ -238,8 +243,8 @@ it("in format 12, a message with a FIFO replay's attribute is a replay", async (
   expect(seen).toEqual([false, true])
 })
 
-describe('in format 12, two days after the record of an unfinished effect,', () => {
-  const { rows, unfinished, marks, failedTry } = recording(12)
+describe.each([12, 13])('in format %i, two days after the record of an unfinished effect,', (format) => {
+  const { rows, unfinished, marks, failedTry } = recording(format)
 
   /** Returns `wasTried` for each run of the handler. */
   async function runsWith(stored: Item | undefined, mark?: Record<string, string>): Promise<boolean[]> {
@@ -272,6 +277,8 @@ it.each([
   [11, 'older', ['a1', 'a3']],
   [12, 'newer', []],
   [12, 'older', []],
+  [13, 'newer', []],
+  [13, 'older', []],
 ])("format %i's position, after another version 1 that is %s, lets %j run", async (format, age, expected) => {
   const running = recording(format).stopped?.map(({ obRestartedAt: _, ...position }) => position)
   const handled: string[] = []

@@ -1,8 +1,12 @@
 // Runs today's code, and collects what it stores. For a new format, save `toText` of it as `formats/<number>.json`.
+import { DynamoDBClient } from '@aws-sdk/client-dynamodb'
+import { SendMessageCommand, SQSClient } from '@aws-sdk/client-sqs'
 import { vi } from 'vitest'
 import { z } from 'zod'
+import { dropTimers } from '../../cli/commands/drop/dropped-timers.js'
 import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
+import { reopenEvents } from '../../cli/commands/replay/again/reopen.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
 import { REPLAY_ATTRIBUTES } from '../../lib/consumer/message/replay-mark.js'
@@ -10,18 +14,20 @@ import { sentAgainMark } from '../../lib/consumer/message/sent-again.js'
 import { settlements } from '../../lib/delivery/next-step.js'
 import { readRow } from '../../lib/delivery/pending-row.js'
 import { NoTurn } from '../../lib/errors.js'
-import { Outbox } from '../../lib/index.js'
+import { type ConsumerHandler, Outbox, RetryLaterError } from '../../lib/index.js'
 import { applyChanges } from '../../lib/store/apply-changes.js'
 import { OutboxStore } from '../../lib/store/outbox-store.js'
 import { keyOf } from '../../lib/store/row.js'
 import { systemClock } from '../../lib/util/clock.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import {
+  BY,
   batchOf,
   changed,
   commit,
   context,
   DROP,
+  deploymentOn,
   type Engine,
   eager,
   type Item,
@@ -37,6 +43,7 @@ import {
   type Recording,
   request,
   requestAs,
+  runsIn,
   SKIP,
   tableWith,
   unordered,
@@ -105,7 +112,93 @@ export async function record(engine: Engine): Promise<Recording> {
     ]),
     stopped: await stored(engine, startAgain),
     indexed: await publishForVerify(await tableWith(engine, rows.slice(0, 1))),
+    ...(await recordFormat13(engine, rows.slice(0, 1))),
   }
+}
+
+async function recordFormat13(engine: Engine, rows: readonly Item[]): Promise<Partial<Recording>> {
+  vi.setSystemTime(NOW)
+  const batch = batchOf(rows)
+  const handled = async (consumerOn: (inbox: EngineTable) => ConsumerHandler) => {
+    const inbox = await engine.table()
+    await consumerOn(inbox)(batch, context)
+    return inbox
+  }
+  const saving = (TableName: string, Item: object) => (_event, save) =>
+    save((tx) => tx.put({ TableName, Item }))
+  const { tableName: own } = await engine.table()
+  const mailed = await handled((inbox) => mailer(inbox, () => undefined))
+  const booked = await handled(unordered)
+  const [completed] = await items(mailed)
+  const [saved] = await items(
+    await handled((inbox) => mailer(inbox, saving(own, { pk: 'MAIL', sk: 'SENT' }))),
+  )
+  const failure = { note: await noteOfFailure(engine, rows) }
+  const deadLetters = {
+    SaveRefused: await deadLetterOf(() => handled((inbox) => mailer(inbox, saving(own, { name: 'no key' })))),
+    ReturnedRedirect: await deadLetterOf(() =>
+      handled((inbox) => mailer(inbox, () => new Response(null, { status: 307 }))),
+    ),
+  }
+  const [droppedTimers] = await stored(engine, (table) => {
+    const { clients, outbox } = deploymentOn(table)
+    return dropTimers({ clients, consumer: { name: 'mailer' }, clock: systemClock }, { outbox }, ['Due'], BY)
+  })
+
+  vi.setSystemTime(NOW + MINUTE)
+  const events = rows.map(({ obDetail }) => JSON.parse(String(obDetail)).metadata)
+  const reopen = (inbox: EngineTable, consumer: string) =>
+    stored(engine, (table) => {
+      const runs = runsIn(inbox, consumer, NOW, NOW + 1)
+      return reopenEvents({ ...deploymentOn(table), runs, by: BY, clock: systemClock }, events)
+    })
+  const secondRunLog = await reopen(mailed, 'mailer')
+  await reopen(booked, 'ledger')
+  const ofEvents = async (inbox: EngineTable) =>
+    sorted(await items(inbox)).filter(({ pk }) => String(pk).startsWith('INBOX#'))
+  return {
+    failure,
+    completed,
+    saved,
+    reopenedEffect: await ofEvents(mailed),
+    reopenedTransaction: await ofEvents(booked),
+    secondRunLog,
+    droppedTimers,
+    deadLetters,
+  }
+}
+
+async function noteOfFailure(engine: Engine, rows: readonly Item[]): Promise<Item | undefined> {
+  const notes = await engine.table()
+  // Without the jitter, the time of the next try is the same in each run.
+  using _random = vi.spyOn(Math, 'random').mockReturnValue(0)
+  const consumer = mailer(
+    await engine.table(),
+    () => Promise.reject(new RetryLaterError('Busy', { seconds: 60 })),
+    {
+      OUTBOX_CONSUMER_NOTE_TABLE: notes.tableName,
+    },
+  )
+  const withContext = rows.map((row) => {
+    const { metadata, ...detail } = JSON.parse(String(row['obDetail']))
+    return {
+      ...row,
+      obDetail: JSON.stringify({ ...detail, metadata: { ...metadata, context: { tenant: 'north' } } }),
+    }
+  })
+  // The consumer creates a plain client for its notes.
+  using send = vi.spyOn(DynamoDBClient.prototype, 'send')
+  send.mockImplementation((command) => notes.client.send(command))
+  await consumer(batchOf(withContext), context)
+  return (await items(notes))[0]
+}
+
+/** The message that a consumer sends during `work`. */
+async function deadLetterOf(work: () => Promise<unknown>) {
+  using send = vi.spyOn(SQSClient.prototype, 'send')
+  await work()
+  const [{ input }] = send.mock.calls.find(([command]) => command instanceof SendMessageCommand)
+  return { Body: input.MessageBody, MessageAttributes: input.MessageAttributes }
 }
 
 async function publishForVerify(table: EngineTable): Promise<Item | undefined> {
@@ -154,10 +247,12 @@ async function recovered(table: EngineTable): Promise<Item[]> {
 async function stored(engine: Engine, work: (table: EngineTable) => Promise<unknown>): Promise<Item[]> {
   const table = await engine.table()
   await work(table)
+  return sorted((await items(table)).filter((item) => !('obHandledAt' in item)))
+}
+
+function sorted(found: readonly Item[]): Item[] {
   const key = ({ sk, pk }: Item): string => `${sk} ${pk}`
-  return (await items(table))
-    .filter((item) => !('obHandledAt' in item))
-    .toSorted((a, b) => key(a).localeCompare(key(b)))
+  return found.toSorted((a, b) => key(a).localeCompare(key(b)))
 }
 
 export function toText(value: Recording): string {
@@ -166,12 +261,13 @@ export function toText(value: Recording): string {
   return `${JSON.stringify(value, withoutBytes, 2)}\n`
 }
 
-/** Hides the IDs, hashes, times and random suffixes that differ in each run. */
+/** Hides the IDs, hashes, shards, times and random suffixes that differ in each run. */
 export function masked(value: Recording): unknown {
   return JSON.parse(
     toText(value)
       .replace(/(?<="(?:base64|obRevision)": ")[^"]+/g, (random) => 'x'.repeat(random.length))
       .replace(/[0-9a-f]{8}-[0-9a-f-]{27}/g, 'id')
+      .replace(/(?<="queue#)\d/g, 'shard')
       .replace(/(?<=data\.total\\":\\")[\w-]{12}/g, 'hash')
       .replace(/\d{4}-\d\d-\d\dT[\d:.]+Z(#[0-9a-f]+)?/g, 'time'),
   )

@@ -1,7 +1,8 @@
 // Format 5 adds the records of `replay --subscribed` and `verify --resend`. Its recording has the older kinds too.
-// Format 6 adds the records of `redrive --consumer`.
+// Format 6 adds the records of `redrive --consumer`, and format 13 those of `replay --again` and of several `--event`.
 import { expect, it } from 'vitest'
 import { assertIsReplay } from '../../cli/commands/replay/replay.js'
+import { namedEventIds } from '../../cli/replay/filters.js'
 import { assertResumable, parseReplayRecords, ReplayRecords } from '../../cli/replay/replay-records.js'
 import type { EngineTable } from '../support/dynamodb-engine.js'
 import { type Item, items, NOW, recording, setUpFormats, tableWith } from './set-up-formats.js'
@@ -9,7 +10,7 @@ import { STACK_RECORDINGS } from './stack-recordings.js'
 
 const engine = setUpFormats()
 const { replays: redrives = {} } = recording(6)
-const replays: Record<string, Item> = { ...recording(5).replays, ...redrives }
+const replays: Record<string, Item> = { ...recording(5).replays, ...redrives, ...recording(13).replays }
 const ofStacks = STACK_RECORDINGS.flatMap(({ version, replays }) =>
   replays.map((item, place): [string, Item] => [`number ${place + 1} of ${version}`, item]),
 )
@@ -34,7 +35,7 @@ it.each([...Object.entries(replays), ...ofStacks])(
   },
 )
 
-it.each(['archiveInterrupted', 'bothFailed', 'eventBridgeRunning', 'subscribedFailed'])(
+it.each(['archiveInterrupted', 'bothFailed', 'eventBridgeRunning', 'subscribedFailed', 'againFailed'])(
   'the recorded replay %s may be resumed',
   async (kind) => {
     const record = await read(replays[kind])
@@ -45,6 +46,22 @@ it.each(['archiveInterrupted', 'bothFailed', 'eventBridgeRunning', 'subscribedFa
 it('a replay with --subscribed names its consumer', async () => {
   const { plan } = await read(replays['subscribedFailed'])
   expect(plan).toMatchObject({ subscribed: true, consumer: { name: 'Big' } })
+})
+
+it("a replay with --again has its range, and its consumer's name has a mark only in the table", async () => {
+  const item = replays['againFailed']
+  const { again, consumer } = item?.['outboxReplay'].plan
+  expect(consumer.name).toBe('Mail --again')
+  expect((await read(item)).plan).toMatchObject({
+    again: { since: again.since, until: again.until },
+    consumer: { name: 'Mail' },
+  })
+})
+
+it('a replay of two events names each of them', async () => {
+  const { plan } = await read(replays['severalEvents'])
+  const id = expect.stringMatching(/^[\da-f-]{36}$/)
+  expect(namedEventIds(plan.filters)).toEqual([id, id])
 })
 
 it('a resend is not resumed', async () => {

@@ -1,9 +1,11 @@
 import { readFileSync } from 'node:fs'
-import { SQSClient } from '@aws-sdk/client-sqs'
+import { type Message, SQSClient } from '@aws-sdk/client-sqs'
 import { PutCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { mockClient } from 'aws-sdk-client-mock'
 import { afterAll, afterEach, beforeEach, vi } from 'vitest'
 import { z } from 'zod'
+import { HandledRuns } from '../../cli/commands/replay/again/handled-runs.js'
+import { DEFAULT_INBOX_TTL_SECONDS } from '../../lib/environment.js'
 import {
   type ConsumedEvent,
   type ConsumerHandler,
@@ -13,6 +15,7 @@ import {
   type HandlerResult,
   Outbox,
   type OutboxEvent,
+  type Save,
 } from '../../lib/index.js'
 import { sqsEvent } from '../../lib/testing/index.js'
 import { type EngineTable, type Layout, useDynamoDbEngine } from '../support/dynamodb-engine.js'
@@ -54,7 +57,7 @@ export interface Recording {
   readonly indexed?: Item
   /** Since format 4: a dead letter in the bucket. */
   readonly kept?: { readonly key: string; readonly content: string }
-  /** What the commands wrote in a local cloud: `replay` and `verify --resend` in format 5, and `redrive` in format 6. */
+  /** What the commands wrote in a local cloud: `replay` and `verify --resend` in format 5, `redrive` in 6, and `replay` in 13. */
   readonly replays?: Readonly<Record<string, Item>>
   /** Since format 6: what `drop` wrote in a local cloud for an event that never reached its consumer. */
   readonly droppedMissing?: Item
@@ -70,6 +73,22 @@ export interface Recording {
   readonly unfinished?: Readonly<Record<'waited' | 'paused' | 'included', Item | undefined>>
   /** Since format 12: the attributes of a message that a command has sent, without and with `--include-old`. */
   readonly marks?: Readonly<Record<'sentAgain' | 'included' | 'replay', Record<string, string>>>
+  /** Since format 13: the note of the first row's failed try. It has a table of its own. */
+  readonly failure?: { readonly note?: Item }
+  /** Since format 13: an outside effect's record after its handler has returned. */
+  readonly completed?: Item
+  /** Since format 13: that record after a handler that has called `save`. */
+  readonly saved?: Item
+  /** Since format 13: the inbox after `replay --again` has reopened the outside effect of the first row, a minute later. */
+  readonly reopenedEffect?: readonly Item[]
+  /** Since format 13: the same for a transaction. */
+  readonly reopenedTransaction?: readonly Item[]
+  /** Since format 13: the entry and the head of the log, after that outside effect was reopened. */
+  readonly secondRunLog?: readonly Item[]
+  /** Since format 13: the record that drops all timers of a type. */
+  readonly droppedTimers?: Item
+  /** Since format 13: the first row's dead letter, by its reason. */
+  readonly deadLetters?: Readonly<Record<string, Pick<Message, 'Body' | 'MessageAttributes'>>>
   /** Since format 9: the items of a rate limit's table. */
   readonly rateLimit?: Readonly<Record<string, Item>>
 }
@@ -190,14 +209,35 @@ function deploy(
 
 const events = [changed]
 
-export const mailer = (table: Deployment, effect: (event: ConsumedEvent) => HandlerResult) =>
-  deploy(table, () =>
-    createConsumer(
-      defineConsumer('mailer', { events, effects: 'outside' }),
-      { Changed: effect },
-      { client: table.client },
-    ),
+export const mailer = (
+  table: Deployment,
+  effect: (event: ConsumedEvent, save: Save) => HandlerResult,
+  variables?: Record<string, string>,
+) =>
+  deploy(
+    table,
+    () =>
+      createConsumer(
+        defineConsumer('mailer', { events, effects: 'outside' }),
+        { Changed: effect },
+        { client: table.client },
+      ),
+    variables,
   )
+
+/** The runs that `replay --again` finds in this consumer's inbox. Times are milliseconds since the epoch. */
+export const runsIn = (table: EngineTable, name: string, since: number, until: number) =>
+  new HandledRuns(
+    { documents: table.client },
+    { name, inbox: { ...table, ttlSeconds: DEFAULT_INBOX_TTL_SECONDS } },
+    { since: new Date(since).toISOString(), until: new Date(until).toISOString() },
+  )
+
+/** What the commands know of an outbox that has this table. */
+export const deploymentOn = (table: EngineTable) => ({
+  clients: { documents: table.client, region: async () => 'eu-west-1' },
+  outbox: { ...table, name: 'things', environment: {} },
+})
 
 interface LedgerOptions {
   readonly order?: 'fromFirst' | 'fromHere'
@@ -271,7 +311,7 @@ export async function lateTry(table: EngineTable, rows: readonly Item[]): Promis
 }
 
 const THING = { consumer: 'ledger', aggregateType: 'Thing', aggregateId: 'a' }
-const [AT, BY] = [new Date(NOW).toISOString(), 'arn:aws:iam::111122223333:user/operator']
+export const [AT, BY] = [new Date(NOW).toISOString(), 'arn:aws:iam::111122223333:user/operator']
 export const DROP = {
   droppedAt: AT,
   droppedBy: BY,
