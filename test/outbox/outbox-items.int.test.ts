@@ -4,6 +4,8 @@ import { PutCommand, QueryCommand, ScanCommand } from '@aws-sdk/lib-dynamodb'
 import { unmarshall } from '@aws-sdk/util-dynamodb'
 import { describe, expect, it, vi } from 'vitest'
 import { putDropRecord } from '../../cli/commands/shared/events/drop-records.js'
+import { logSecondRuns } from '../../cli/commands/shared/events/second-run-log.js'
+import { reopeningAttributes, reopeningKey } from '../../cli/commands/shared/outcomes/reopenings.js'
 import { ReplayRecords } from '../../cli/replay/replay-records.js'
 import { CheckpointStore } from '../../cli/verifier/checkpoint.js'
 import { EffectRecords } from '../../lib/consumer/inbox/effect-records.js'
@@ -47,11 +49,15 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
   })
   await new ReplayRecords({ ...table, outboxName: 'Shop' }).create({ id: 'r-1', plan: {} } as never)
   const drop = putDropRecord({ ...table, name: 'Shop' } as never, { droppedAt: 'now' } as never)
-  await new CheckpointStore({
-    clients: { documents: client, region: async () => 'eu-west-1' },
-    outbox: { ...table, name: 'Shop', ttlAttribute: 'expiresAt', environment: {} },
-    clock: systemClock,
-  } as never).save({ firstRunAt: 0, until: 0, open: [], lastRecorded: {} })
+  const clients = { documents: client, region: async () => 'eu-west-1' }
+  const outbox = { ...table, name: 'Shop', ttlAttribute: 'expiresAt', environment: {} }
+  await logSecondRuns(clients, outbox, { consumer: 'mailer', events: [], now: Date.now() })
+  await new CheckpointStore({ clients, outbox, clock: systemClock } as never).save({
+    firstRunAt: 0,
+    until: 0,
+    open: [],
+    lastRecorded: {},
+  })
 
   const inbox = { ...table, ttlSeconds: 60 }
   const store = new InboxStore(client, 'mailer', inbox)
@@ -68,6 +74,8 @@ async function setUp(name: keyof typeof LAYOUTS = 'default keys', more: Partial<
     table,
     [drop, handled, position].map(({ Item = {} }) => Item),
   )
+  const reopening = reopeningAttributes({ handledAt: 1, reopenedAt: 2, reopenedBy: 'arn:me' })
+  await put(table, [{ ...reopeningKey('mailer', event.eventId, keys), ...reopening }])
   const lock = { eventId: event.eventId, token: 'token', claimedAt: 1, until: 4e12 }
   await new EffectRecords(client as never, 'mailer', inbox, systemClock).claim(lock)
   const parts = { client, consumer: 'mailer', table: inbox, store, clock: systemClock, random: Math.random }
