@@ -50,7 +50,7 @@ it('a replay with --subscribed names its consumer', async () => {
 
 it("a replay with --again has its range, and its consumer's name has a mark only in the table", async () => {
   const item = replays['againFailed']
-  const { again, consumer } = item?.['outboxReplay'].plan
+  const { again, consumer } = item['outboxReplay'].plan
   expect(consumer.name).toBe('Mail --again')
   expect((await read(item)).plan).toMatchObject({
     again: { since: again.since, until: again.until },

@@ -9,6 +9,8 @@ export interface Request {
   readonly availableAt?: number
   /** Until then, the handlers fail. */
   readonly failsUntil?: number
+  /** Before then, they succeed all the same. */
+  readonly failsFrom?: number
   /** Until then, the handlers make the event a dead letter. */
   readonly rejectedUntil?: number
   /** Until then, the consumer `Pay` is interrupted in this way after its charge. */
@@ -26,6 +28,7 @@ export function define({
 }: Pick<typeof Package, 'defineEvent' | 'defineConsumer'>) {
   const schema = z.object({
     failsUntil: z.number().optional(),
+    failsFrom: z.number().optional(),
     rejectedUntil: z.number().optional(),
     interrupted: z.object({ by: z.enum(INTERRUPTIONS), until: z.number() }).optional(),
   })

@@ -19,13 +19,14 @@ const { changed, due, ledger, mail, totals } = define({ defineEvent, defineConsu
 interface Received {
   readonly aggregateId: string
   readonly aggregateVersion?: number
-  readonly data: Pick<Request, 'failsUntil' | 'rejectedUntil'>
+  readonly data: Pick<Request, 'failsFrom' | 'failsUntil' | 'rejectedUntil'>
 }
 
 /** Builds the write that appends the event's version to a list, so that a second effect shows. */
 function effectOf({ aggregateId, aggregateVersion, data }: Received) {
   if (Date.now() < (data.rejectedUntil ?? 0)) throw new PermanentError('Rejected')
-  if (Date.now() < (data.failsUntil ?? 0)) throw new Error('The provider is down')
+  if (Date.now() >= (data.failsFrom ?? 0) && Date.now() < (data.failsUntil ?? 0))
+    throw new Error('The provider is down')
   return {
     TableName,
     Key: { pk: ROLE, sk: aggregateId },

@@ -49,9 +49,9 @@ function bundle(alias?: Record<string, string>): string {
   return folder
 }
 
-const today: Version = { name: 'today', library, constructs, run, systemClock, code: bundle() }
+export const today: Version = { name: 'today', library, constructs, run, systemClock, code: bundle() }
 
-const released: Version = {
+export const released: Version = {
   name: LAST_RELEASE,
   library: await releaseCode(),
   constructs: await releaseConstructs(),
@@ -144,13 +144,27 @@ export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false
     return result.payload
   }
 
+  /** Runs this version's command as the on-call role. */
+  async function runCommand(version: Version, ...words: string[]) {
+    await signIn(cloud, 'Shop/OnCall')
+    const lines: string[] = []
+    const print = (line: string) => void lines.push(line)
+    const place = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
+    const code = await version.run([...words, ...place], { out: print, error: print })
+    return { code, output: lines.join('\n') }
+  }
+
   let busyVersion = 0
   const writeNext = () => write({ aggregateId: 'busy', aggregateVersion: ++busyVersion })
 
   return {
     cloud,
     provider,
+    documents,
+    runCommand,
     written,
+    /** The consumers that were told to run an aggregate's version 1 again, by the aggregate. */
+    secondRuns: new Map<string, readonly string[]>(),
     writtenSince: (time: number) => [...written.values()].filter(({ writtenAt }) => writtenAt >= time).length,
     write,
     /** Each change of a resource waits for one event, and runs while the next one is written. */
@@ -175,13 +189,14 @@ export async function setUpReleasedApp(stack: UpgradedStack, hasPayments = false
     },
     /** Runs a command of the version that is deployed, as the on-call role. Returns its output. */
     async command(...words: string[]): Promise<string> {
-      await signIn(cloud, 'Shop/OnCall')
-      const lines: string[] = []
-      const print = (line: string) => void lines.push(line)
-      const place = ['--stack', 'Shop', '--endpoint-url', cloud.endpoint, '--region', cloud.region]
-      const code = await deployed.run([...words, ...place], { out: print, error: print })
-      expect(code, lines.join('\n')).toBe(0)
-      return lines.join('\n')
+      const { code, output } = await runCommand(deployed, ...words)
+      expect(code, output).toBe(0)
+      return output
+    },
+    /** The items of this table whose partition key has this prefix. */
+    async itemsIn(path: string, prefix = '') {
+      const { Items = [] } = await documents.scan({ TableName: cloud.physicalId(path) })
+      return Items.filter(({ pk }) => pk.startsWith(prefix))
     },
     /** The versions that this consumer has handled, by aggregate and in the order of their effects. */
     async effectsOf(consumer: string): Promise<Record<string, number[]>> {

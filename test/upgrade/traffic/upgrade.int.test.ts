@@ -5,6 +5,13 @@ import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { runVerifier } from '../../../cli/test/verifier/run.js'
 import { CONSUMERS, type Request } from './definitions.js'
+import {
+  expectPending,
+  expectRecordsRead,
+  leaveSecondRun,
+  runAgainAfterUpgrade,
+  runAgainBeforeUpgrade,
+} from './second-runs.js'
 import { isNoteTable, type ReleasedApp, ROUNDS, setUpReleasedApp, type Version } from './set-up.js'
 import { STACKS } from './stacks.js'
 
@@ -76,6 +83,8 @@ async function expectEachEffectOnce(app: ReleasedApp, when: string): Promise<voi
     for (const { aggregateId, aggregateVersion = 0 } of app.written.values())
       if (consumer !== 'Ledger' || aggregateVersion > 0)
         expected[aggregateId] = [...(expected[aggregateId] ?? []), aggregateVersion].sort(ascending)
+    for (const [aggregateId, consumers] of app.secondRuns)
+      if (consumers.includes(consumer)) expected[aggregateId]?.unshift(1)
     const effects = await app.effectsOf(consumer)
     // Only the ledger has an order.
     if (consumer !== 'Ledger') for (const versions of Object.values(effects)) versions.sort(ascending)
@@ -122,17 +131,22 @@ async function expectQuietCheck({ cloud, countIndexed }: ReleasedApp): Promise<v
 }
 
 it.each(STACKS)(
-  '$name is upgraded and rolled back under traffic, and every effect happens once',
+  '$name is upgraded and rolled back under traffic, and no effect is lost or repeats unasked',
   async (stack) => {
     const app = await setUpReleasedApp(stack)
     const hasArchive = app.cloud
       .resources('AWS::S3::Bucket')
       .some(({ logicalId }) => logicalId.includes('Archive'))
 
+    await runAgainBeforeUpgrade(app)
     for (const [round, version] of ROUNDS) {
+      const startedAt = app.cloud.clock.now()
       const { request, eventId } = await leaveWork(app, round)
+      const range = { since: startedAt, until: app.cloud.clock.now() }
       if (round === 'rollback') await expectNotes(app, round)
+      const pending = round === 'rollback' ? await leaveSecondRun(app) : undefined
       await deploy(app, version)
+      if (pending !== undefined) await expectPending(app)
       if (round === 'upgrade') {
         // The failing event's longest wait so far is 80 seconds.
         await app.cloud.clock.advance('100s')
@@ -141,6 +155,8 @@ it.each(STACKS)(
       const repeat = await app.cloud.invoke('Shop/WriterFunction', request)
       expect(repeat, round).toMatchObject({ kind: 'success', payload: eventId })
       await finishWork(app, round)
+      if (pending === undefined) await runAgainAfterUpgrade(app, `${round}-continued`, range)
+      else await expectRecordsRead(app, pending)
       expect(await app.notedAggregates(), `notes after the ${round}`).toEqual([])
       await app.command('doctor')
       await expectEachEffectOnce(app, `after the ${round}`)
