@@ -74,9 +74,9 @@ it.each([
   vi.setSystemTime(NOW + 2 * MINUTE)
   const table = await tableWith(engine, stored)
   const runs = runsIn(table, name, NOW, NOW + 1)
-  const reopening = { handledAt: NOW, reopenedAt: NOW + MINUTE, reopenedBy: BY }
+  const reopening = { handledAt: NOW, reopenedAt: NOW + MINUTE, reopenedBy: BY, isSent: name === 'ledger' }
   expect(await runs.findEventIds(undefined, ignore)).toEqual(new Set([eventId]))
-  expect(await runs.read([eventId])).toEqual([{ state: 'reopened', reopening }])
+  expect(await runs.read([eventId])).toEqual([{ state: 'reopened', reopening, isSent: reopening.isSent }])
 
   const effect = vi.fn()
   const deliver = () => consumerOn(table, effect)(batchOf(first), context)

@@ -6,7 +6,7 @@ import { z } from 'zod'
 import { dropTimers } from '../../cli/commands/drop/dropped-timers.js'
 import { copyInbox } from '../../cli/commands/recover/copy-inbox.js'
 import { Tally } from '../../cli/commands/recover/tally.js'
-import { reopenEvents } from '../../cli/commands/replay/again/reopen.js'
+import { markSent, reopenEvents } from '../../cli/commands/replay/again/reopen.js'
 import type { AwsClients } from '../../cli/commands/shared/aws/clients.js'
 import { putDropRecord, putSkipRecord } from '../../cli/commands/shared/events/drop-records.js'
 import { REPLAY_ATTRIBUTES } from '../../lib/consumer/message/replay-mark.js'
@@ -147,13 +147,15 @@ async function recordFormat13(engine: Engine, rows: readonly Item[]): Promise<Pa
 
   vi.setSystemTime(NOW + MINUTE)
   const events = rows.map(({ obDetail }) => JSON.parse(String(obDetail)).metadata)
-  const reopen = (inbox: EngineTable, consumer: string) =>
-    stored(engine, (table) => {
+  const reopen = (inbox: EngineTable, consumer: string, isSent = false) =>
+    stored(engine, async (table) => {
       const runs = runsIn(inbox, consumer, NOW, NOW + 1)
-      return reopenEvents({ ...deploymentOn(table), runs, by: BY, clock: systemClock }, events)
+      const reopener = { ...deploymentOn(table), runs, by: BY, clock: systemClock }
+      await reopenEvents(reopener, events)
+      if (isSent) await markSent(reopener, events)
     })
   const secondRunLog = await reopen(mailed, 'mailer')
-  await reopen(booked, 'ledger')
+  await reopen(booked, 'ledger', true)
   const ofEvents = async (inbox: EngineTable) =>
     sorted(await items(inbox)).filter(({ pk }) => String(pk).startsWith('INBOX#'))
   return {

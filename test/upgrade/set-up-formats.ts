@@ -81,7 +81,7 @@ export interface Recording {
   readonly saved?: Item
   /** Since format 13: the inbox after `replay --again` has reopened the outside effect of the first row, a minute later. */
   readonly reopenedEffect?: readonly Item[]
-  /** Since format 13: the same for a transaction. */
+  /** Since format 13: the same for a transaction, whose event was then sent. */
   readonly reopenedTransaction?: readonly Item[]
   /** Since format 13: the entry and the head of the log, after that outside effect was reopened. */
   readonly secondRunLog?: readonly Item[]

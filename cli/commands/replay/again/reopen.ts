@@ -40,6 +40,28 @@ const MAX_TRIES = 8
 const BACKOFF = { base: 100, cap: 5_000, random: Math.random } as const
 
 /**
+ * The grants of 0.18.0 allow no delete in an inbox. So this tries the write that a reopening needs, under a condition that
+ * cannot hold, before the command has stored anything.
+ *
+ * @throws CliError, the SDK's error
+ */
+export async function assertMayReopen({ clients, runs }: Reopener): Promise<void> {
+  const { name, inbox, effects } = runs.consumer
+  const key = reopeningKey(name, 'none', inbox.keys)
+  const never = {
+    TableName: inbox.tableName,
+    ConditionExpression: 'attribute_exists(#key)',
+    ExpressionAttributeNames: { '#key': inbox.keys.partitionKey },
+  }
+  const write = effects === 'outside' ? { Put: { ...never, Item: key } } : { Delete: { ...never, Key: key } }
+  await clients.documents
+    .send(new TransactWriteCommand({ TransactItems: [write] }))
+    .catch((error: unknown) => {
+      if (!isCancelled(error)) throw explainDenial(error, runs)
+    })
+}
+
+/**
  * When it returns, no event still has the record of its run in the range, whichever command took that back.
  *
  * @throws CliError, the SDK's error
@@ -62,7 +84,7 @@ export async function reopenEvents(reopener: Reopener, events: readonly Replayed
       result.status === 'rejected' ? [result.reason] : [],
     )
     if (errors.length === 0) return
-    const lasting = errors.find((error) => errorName(error) !== 'TransactionCanceledException')
+    const lasting = errors.find((error) => !isCancelled(error))
     if (lasting !== undefined || tries === MAX_TRIES) throw explainDenial(lasting ?? errors[0], runs)
     eventIds = eventIds.filter((_, at) => results[at]?.status === 'rejected')
     await clock.sleep(backoff({ ...BACKOFF, tries }))
@@ -139,6 +161,10 @@ function ifUnchanged(item: Item, attributes: readonly string[]): object {
     ExpressionAttributeNames: Object.fromEntries(present.map((name, at) => [`#${at}`, name])),
     ExpressionAttributeValues: Object.fromEntries(present.map((name, at) => [`:${at}`, item[name]])),
   }
+}
+
+function isCancelled(error: unknown): boolean {
+  return errorName(error) === 'TransactionCanceledException'
 }
 
 function explainDenial(error: unknown, { consumer }: HandledRuns): unknown {

@@ -19,8 +19,8 @@ export interface Reopening {
   readonly isSent?: boolean
 }
 
-/** Comes before the event's ID in the key. */
-export const REOPENING_MARK = 'AGAIN#'
+/** Comes before the event's ID in the key. It begins with `TRIES#`, so that `isOutboxKey` of 0.18.0 knows such a key too. */
+export const REOPENING_MARK = 'TRIES#again#'
 const REOPENED_BY = 'obReopenedBy'
 const IS_SENT = 'obIsSent'
 

@@ -61,7 +61,8 @@ async function check({
   const record = { ...effectKey('Mail', 'e1', inbox.keys), [INBOX_ATTRIBUTE.effectStatus]: effect }
   const stored = { pk: 'INBOX-ORDER#Mail#Order#1', obVersion: reached, obIndex: 0, obCount: 1 }
   const items = [...(effect === '' ? [] : [record]), ...(reached === 0 ? [] : [stored])]
-  if (isReopened) items.push({ pk: 'INBOX#Mail#AGAIN#e1', obStartedAt: new Date(START - HOUR).toISOString() })
+  if (isReopened)
+    items.push({ pk: 'INBOX#Mail#TRIES#again#e1', obStartedAt: new Date(START - HOUR).toISOString() })
   table.on(BatchGetCommand).resolves({ Responses: { inbox: items } })
   table.on(GetCommand).resolves({ Item: reached === 0 ? undefined : stored })
   const denial = Object.assign(new Error('denied'), { name: 'AccessDeniedException' })

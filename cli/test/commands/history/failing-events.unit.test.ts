@@ -35,7 +35,9 @@ it('promises no try that is overdue, and warns of a call that may have worked', 
 })
 
 it.each(['started', 'unread'])("keeps the state if the inbox's record is %s", (kind) => {
-  expect(withFailure({ name: 'Mail', state: 'unknown', note: 'Evidence.' }, note, { kind }, 0)).toEqual({
+  expect(
+    withFailure({ name: 'Mail', state: 'unknown', note: 'Evidence.' }, note, { record: { kind }, now: 0 }),
+  ).toEqual({
     name: 'Mail',
     state: 'unknown',
     note: 'Evidence. Try 3 failed with ProviderDown.',

@@ -239,7 +239,8 @@ describe('refuses', () => {
     })
   })
 
-  it('a role that may not delete a record, before it changes one', async () => {
+  it('a role that may not delete a record, before any change', async () => {
+    const history = await json('replay --history')
     const range = await during(() => publish(['denied']))
     const end = cloud.intercept(({ operation, caller }, next) => {
       if (operation === 'TransactWriteItems' && caller.name === cloud.logicalId('Shop/OnCall'))
@@ -254,6 +255,7 @@ describe('refuses', () => {
       code: 1,
       error: expect.stringMatching(/dynamodb:DeleteItem.*grantOnCall/),
     })
+    expect(await json('replay --history')).toEqual(history)
     expect(await noteOf('denied', 'Books')).toMatchObject({
       state: 'handled',
       note: expect.stringMatching(/^at \S+$/),

@@ -18,7 +18,7 @@ const { cloud, provider, cli, publish, during, calls, commits } = await setUp({ 
 /** More than a command makes from its first write on. */
 const MAX_CALLS = 36
 const isCommand = ({ caller }) => caller.name === cloud.logicalId('Shop/OnCall')
-const isFirstWrite = ({ operation }) => operation === 'PutItem'
+const isFirstWrite = ({ operation }) => operation === 'TransactWriteItems'
 
 /**
  * A killed process makes no more calls, so every call from that one on fails. Returns whether the command got that far.
