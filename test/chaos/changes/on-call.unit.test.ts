@@ -41,7 +41,7 @@ function replaysFor(
     gaps: [],
     errors: [],
   }
-  return printedReplays(verifyReport({ verification, missed: [], unwanted: [] }).lines)
+  return printedReplays(verifyReport({ verification, reconciled: [], missed: [], unwanted: [] }).lines)
 }
 
 describe('after `verify --resend`, the operator', () => {

@@ -81,8 +81,8 @@ it('reads the inbox at half the price, and does not believe a stale answer', asy
     }),
   )
   expect(countsIn(await verify(['--consumer', 'Shipping']))).toEqual({ Shipping: { handled: 1 } })
-  // The row, both kinds of inbox record, and the inbox again.
-  expect(consistent).toEqual([true, false, false, true])
+  // The log of second runs, the row, both kinds of inbox record, the inbox again, and the reopening.
+  expect(consistent).toEqual([true, true, false, false, true, true])
 })
 
 const ON_CALL = { role: 'Shop/OnCall' }
