@@ -24,7 +24,7 @@ export function describeOverdue(stack: string): string {
   return `Stack ${stack} was passed over for half of the outbox's \`retention\`, so the runs fail until it is deployed. Run \`npx cdk deploy --all\` before its consumers' events leave the table unchecked.`
 }
 
-export function describeStranded(firstRows: readonly FirstRow[]): string {
+export function describeUndeployedTypes(firstRows: readonly FirstRow[]): string {
   const types = firstRows.slice(0, MAX_LISTED).map(([, type, at]) => `${type} since ${isoTime(at)}`)
   return `The outbox's stack was deployed with a subscription that the consumer's stack still lacks, so that consumer may be losing the events of a new type: ${types.join(', ')}. Run \`npx cdk deploy --all\` before their rows leave the table, and then resend what the next run finds missing.`
 }
