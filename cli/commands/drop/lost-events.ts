@@ -1,8 +1,9 @@
 // Finds the named events that were published, but never reached a consumer. They have no dead letter, so their rows
-// describe them. Dropping one only writes the record.
+// describe them, or else the log of second runs. Dropping one only writes the record.
 
 import { heldKey } from '../../../lib/consumer/inbox/held-copies.js'
 import { metadataIn } from '../../../lib/event/detail.js'
+import { dueTime } from '../../../lib/event/due-time.js'
 import { keyAttributes, rowKey } from '../../../lib/store/row.js'
 import { detailOf, EVENT_ATTRIBUTES, rowItem } from '../../replay/row-source.js'
 import type { AggregateName } from '../arguments.js'
@@ -21,10 +22,13 @@ import { listBusSubscribers } from '../shared/deployment/routes.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import { findLastDrop, type Records, readOrScanRecords } from '../shared/events/drop-records.js'
 import { positionIn } from '../shared/events/places.js'
+import { readSecondRuns } from '../shared/events/second-run-log.js'
 import { findArrival } from '../shared/outcomes/arrival.js'
 import { type InboxRecord, readInbox } from '../shared/outcomes/inbox-records.js'
 import { describeDrop, type EventFacts, whyInboxIsInconclusive } from '../shared/outcomes/outcome.js'
 import { type Reopening, readReopenings } from '../shared/outcomes/reopenings.js'
+import { aggregateKey } from '../verify/checked-event.js'
+import { searchForStrandedTimers } from '../verify/stranded-timers.js'
 import type { DropOptions } from './options.js'
 import { mayBeQueued, type UnhandledEvent } from './queued-events.js'
 
@@ -33,6 +37,14 @@ export interface LostSelection {
   readonly failed: readonly FailedDrop[]
   /** A sentence for each of the other IDs. */
   readonly refusals: readonly string[]
+}
+
+interface DescribedEvent extends MatchedEvent {
+  readonly type: string
+  readonly detail?: EventFacts['detail']
+  readonly occurredAt: string
+  /** Milliseconds since the epoch. */
+  readonly publishedAt: number
 }
 
 export class LostEvents {
@@ -76,29 +88,22 @@ export class LostEvents {
 
   /** @throws CliError unless the event is lost, the SDK's error */
   async #read(eventId: string, aggregate: AggregateName): Promise<LostEvent> {
-    const { clients, outbox } = this.#deployment
-    const { keys } = outbox
     const { aggregateType, aggregateId } = aggregate
-    const key = rowKey({ ...aggregate, eventId }, keys)
-    const [row] = await getItems(clients, outbox, [keyAttributes(key, keys)], EVENT_ATTRIBUTES)
-    if (row === undefined)
+    const row = await this.#readRow(eventId, aggregate)
+    const described = row ?? (await this.#findSecondRun(eventId, aggregate))
+    if (described === undefined)
       throw new CliError(
         `${aggregateType}/${aggregateId} has no row with this ID. Check --aggregate, and write a slash in its type as %2F`,
       )
-    const detail = detailOf(row)
-    const item = rowItem(key, row, '', detail)
-    if (item.kind === 'malformed') throw new CliError(`its row was edited: ${item.reason}`)
-    if (item.kind !== 'event')
-      throw new CliError(
-        `the outbox has not published it: see ${inlineCommand(`show ${eventIdWords(eventId)}`)}`,
-      )
-    const { source, eventType: type, occurredAt, publishedAt = occurredAt } = item.event
+    const { type, detail, occurredAt, publishedAt } = described
+    const subscription = await this.#findSubscription(publishedAt)
+    if (row !== undefined && !(await this.#isOwed(subscription, row)))
+      if ((await this.#findSecondRun(eventId, aggregate)) === undefined) throw this.#notSubscribed()
     const position = positionIn(metadataIn(detail))
     const event = { eventId, type, aggregateType, aggregateId, occurredAt }
-    const published = { ...event, position, publishedAt: Date.parse(publishedAt) }
-    const subscription = await this.#findSubscription({ source, type, detail }, published.publishedAt)
+    const published = { ...event, position, publishedAt }
     const reopening = await this.#assertLost({ ...published, detail, status: 'published' })
-    const sentAt = reopening?.reopenedAt ?? published.publishedAt
+    const sentAt = reopening?.reopenedAt ?? publishedAt
     await this.#assertNotQueued({ ...published, publishedAt: sentAt }, subscription)
     const place = { aggregateVersion: position?.version ?? null, eventIndex: position?.index ?? null }
     return {
@@ -115,7 +120,38 @@ export class LostEvents {
     }
   }
 
-  async #findSubscription(event: MatchedEvent, publishedAt: number): Promise<Subscription> {
+  async #readRow(eventId: string, aggregate: AggregateName): Promise<DescribedEvent | undefined> {
+    const { clients, outbox } = this.#deployment
+    const { keys } = outbox
+    const key = rowKey({ ...aggregate, eventId }, keys)
+    const [row] = await getItems(clients, outbox, [keyAttributes(key, keys)], EVENT_ATTRIBUTES)
+    if (row === undefined) return undefined
+    const detail = detailOf(row)
+    const item = rowItem(key, row, '', detail)
+    if (item.kind === 'malformed') throw new CliError(`its row was edited: ${item.reason}`)
+    if (item.kind !== 'event')
+      throw new CliError(
+        `the outbox has not published it: see ${inlineCommand(`show ${eventIdWords(eventId)}`)}`,
+      )
+    const { source, eventType: type, occurredAt, publishedAt = occurredAt } = item.event
+    return { source, type, detail, occurredAt, publishedAt: Date.parse(publishedAt) }
+  }
+
+  /** Only the reopening proves that the logged event is owed to this consumer. */
+  async #findSecondRun(eventId: string, aggregate: AggregateName): Promise<DescribedEvent | undefined> {
+    const { clients, consumer, clock } = this.#source
+    const [reopening] = await readReopenings(clients, consumer, [eventId])
+    if (reopening === undefined) return undefined
+    const entries = await readSecondRuns(clients, this.#deployment.outbox, 0, clock.now())
+    const logged = entries
+      .flatMap(({ events }) => events)
+      .find((one) => one.eventId === eventId && aggregateKey(one) === aggregateKey(aggregate))
+    return (
+      logged && { type: logged.eventType, occurredAt: logged.occurredAt, publishedAt: reopening.reopenedAt }
+    )
+  }
+
+  async #findSubscription(publishedAt: number): Promise<Subscription> {
     const { consumer, clock } = this.#source
     const { subscriptions, unread } = await readSubscriptions(this.#deployment, {
       now: clock.now(),
@@ -126,9 +162,23 @@ export class LostEvents {
     })
     if (unread[0] !== undefined) throw unread[0].error
     const subscription = subscriptions.find(({ queueArn }) => isSameQueue(queueArn, consumer.queueUrl))
-    if (subscription === undefined || expectedDelivery(subscription, event, publishedAt).kind === 'unwanted')
-      throw new CliError(`${consumer.name} is not subscribed to it. Check --consumer`)
+    if (subscription === undefined) throw this.#notSubscribed()
     return subscription
+  }
+
+  /** A stranded timer is owed to a consumer that no longer subscribes to it. */
+  async #isOwed(subscription: Subscription, event: DescribedEvent): Promise<boolean> {
+    const { source, type, detail, occurredAt, publishedAt } = event
+    const content = { source, type, detail }
+    if (expectedDelivery(subscription, content, publishedAt).kind !== 'unwanted') return true
+    const context = { options: this.#options, clock: this.#source.clock }
+    const findOwedTimer = searchForStrandedTimers(context, this.#deployment, [{ subscription }])
+    const dueAt = dueTime(occurredAt, metadataIn(detail))
+    return (await findOwedTimer({ occurredAt, dueAt, publishedAt }, content)).has(subscription.queueArn)
+  }
+
+  #notSubscribed(): CliError {
+    return new CliError(`${this.#source.consumer.name} is not subscribed to it. Check --consumer`)
   }
 
   async #assertNotQueued(event: UnhandledEvent, subscription: Subscription): Promise<void> {

@@ -16,6 +16,7 @@ type Reported = Pick<
   | 'verification'
   | 'reconciled'
   | 'missed'
+  | 'secondRuns'
   | 'unwanted'
   | 'plainRules'
   | 'plainSubscribers'
@@ -80,7 +81,7 @@ function resendLines({ verification: { since, until }, missed }: Reported): stri
 
 /** The loss and its repair come first. Each section ends with an empty line. */
 function findingLines(findings: Reported, repair: readonly string[] = []): string[] {
-  const { verification, unwanted, forwardingRules = [] } = findings
+  const { verification, unwanted, secondRuns = 0, forwardingRules = [] } = findings
   const { since, until, events, stacks, consumers, foreignConsumers = [], gaps } = verification
   const [first, ...others] = consumers.map((one) => [one.name, summary(one)])
   const types = unwanted.map(
@@ -90,9 +91,14 @@ function findingLines(findings: Reported, repair: readonly string[] = []): strin
   const sections = [
     [
       `Checked ${plural(events, 'event')}, published from ${timeText(since)} to ${timeText(until)}, for the consumers in ${stacks.join(', ')}${describeUnchecked(findings)}.`,
+      ...(secondRuns === 0
+        ? []
+        : [
+            `It also checked ${plural(secondRuns, 'second run')} of other events, which \`replay --again\` has ordered.`,
+          ]),
     ],
     first === undefined ? [] : textTable(first, others),
-    ...consumers.map(missingLines),
+    ...consumers.map((one) => missingLines(one, listSecondRuns(findings, one.name))),
     ...findings.reconciled.map(strandedLines),
     repair,
     section('Cannot tell:', [...consumers.flatMap(unknownLines), ...gaps]),
@@ -154,17 +160,26 @@ function summary({ error, counts }: ConsumerResult): string {
   return kinds.map((kind) => `${counts[kind]} ${COUNT_TEXT[kind]}`).join(', ') || 'no events'
 }
 
-function eventTable(events: readonly ListedEvent[]): string[] {
+function eventTable(events: readonly ListedEvent[], secondRuns?: ReadonlySet<string>): string[] {
   const [first, ...others] = events.map(({ publishedAt, type, aggregateType, aggregateId, eventId }) => [
     timeText(publishedAt),
     type,
     `${aggregateType}/${aggregateId}`,
-    eventId,
+    secondRuns?.has(eventId) ? `${eventId}  second run` : eventId,
   ])
   return first === undefined ? [] : textTable(first, others)
 }
 
-function missingLines({ name, counts, missing, lostAtLeast }: ConsumerResult): string[] {
+/** The IDs of the events whose second run the consumer has missed. */
+function listSecondRuns({ missed }: Reported, name: string): Set<string> {
+  const missing = missed.filter(({ consumer }) => consumer.name === name).flatMap((one) => one.missing)
+  return new Set(missing.filter(({ event }) => event.isSecondRun).map(({ event }) => event.eventId))
+}
+
+function missingLines(
+  { name, counts, missing, lostAtLeast }: ConsumerResult,
+  secondRuns: ReadonlySet<string>,
+): string[] {
   const waiting = missing.length - lostAtLeast
   const title =
     waiting === 0
@@ -173,7 +188,7 @@ function missingLines({ name, counts, missing, lostAtLeast }: ConsumerResult): s
   const listed = missing.slice(0, MAX_LISTED)
   const more =
     counts.missing > listed.length ? [`and ${counts.missing - listed.length} more, which --json lists`] : []
-  return section(title, [...eventTable(listed), ...more])
+  return section(title, [...eventTable(listed, secondRuns), ...more])
 }
 
 function strandedLines(checked: ReconciledConsumer): string[] {

@@ -1,27 +1,35 @@
 // A timer is a scheduled event. It can wait for months, and a release can rename or remove its type meanwhile. The timer is
 // then sent to nobody, although its writer counted on a consumer. Such a timer is *stranded*.
 //
-// A timer is stranded if a consumer that still exists had a handler for it when it was written, and no other consumer
+// A timer is stranded if a consumer that still exists had a handler for it when it was written, and no other target
 // took its type when it was sent. Who misses it depends on who takes that type today:
 //
 // - If nobody does, the former consumers miss it, and a resend would be of no use.
 // - If a former consumer does again, that one misses it, like any lost event.
 // - Otherwise, the consumers that have taken over the type miss it.
 //
-// Another consumer's `'*'` handler does not count, because an audit log would hide every renamed type.
+// Another consumer's `'*'` handler does not count, because an audit log would hide every renamed type. But a target whose
+// handlers are not known counts for all that its pattern matches, because it may have handled the timer. That goes for a plain
+// rule or subscriber, for another app's consumer, and for a `'*'` consumer that 0.18.0 or earlier has deployed.
 
 import { ignoreDenials } from '../denied-reads.js'
+import { goOnIfDenied } from '../errors.js'
 import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
+import { asRulePattern } from '../shared/deployment/deployed-route.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import {
   expectedDelivery,
   hasOwnHandler,
+  isLeftToCatchAll,
   mayTakeType,
   type Period,
   periodsSince,
   type Subscription,
 } from '../shared/deployment/expected-delivery.js'
 import { findConsumers } from '../shared/deployment/find-consumers.js'
+import { findOtherRules, findOtherSubscribers } from '../shared/deployment/listeners.js'
+import type { ConsumerRoute } from '../shared/deployment/routes.js'
+import type { OtherTarget } from '../shared/deployment/subscription-periods.js'
 import { readSubscriptions } from '../shared/deployment/subscriptions.js'
 import type { CheckedConsumer } from './checked-consumers.js'
 import type { CheckedEvent } from './checked-event.js'
@@ -39,8 +47,9 @@ interface Timer extends MatchedEvent {
 /** All consumers that the role can see, also if the command checks only one. */
 interface KnownConsumers {
   readonly subscriptions: readonly Subscription[]
-  /** The live patterns of the consumers whose deployments could not be read, such as another app's. */
+  /** The live patterns of plain rules and subscribers, and of the consumers whose deployments could not be read. */
   readonly otherPatterns: readonly unknown[]
+  readonly otherTargets: readonly OtherTarget[]
 }
 
 /** What a consumer is owed instead of what its subscription says. */
@@ -50,7 +59,7 @@ interface OwedTimer extends Pick<SubscribedEvent, 'expectation'> {
 
 /** By queue ARN, the consumers that miss the event because it is a stranded timer. @throws CliError, the SDK's error */
 export type FindOwedTimer = (
-  event: CheckedEvent,
+  event: Pick<CheckedEvent, 'occurredAt' | 'dueAt' | 'publishedAt'>,
   content: MatchedEvent,
 ) => Promise<ReadonlyMap<string, OwedTimer>>
 
@@ -58,9 +67,12 @@ const NOBODY: ReadonlyMap<string, OwedTimer> = new Map()
 
 /** It reads nothing while each timer has a consumer. */
 export function searchForStrandedTimers(
-  { options, clock }: VerifyContext,
+  {
+    options,
+    clock,
+  }: Pick<VerifyContext, 'clock'> & { readonly options: { readonly consumerStack?: string } },
   deployment: Deployment,
-  consumers: readonly CheckedConsumer[],
+  consumers: readonly Pick<CheckedConsumer, 'subscription'>[],
 ): FindOwedTimer {
   const now = clock.now()
   const reads = new Map<number, Promise<KnownConsumers>>()
@@ -96,28 +108,54 @@ async function readKnownConsumers(
   deployment: Deployment,
   search: { readonly now: number; readonly since: number; readonly consumerStack?: string },
 ): Promise<KnownConsumers> {
-  const { subscriptions } = await readSubscriptions(deployment, {
+  const { subscriptions, listOtherTargets } = await readSubscriptions(deployment, {
     ...search,
     pageLimit: { stateAt: search.since },
   })
   const { routes } = await findConsumers(deployment, { consumerStack: search.consumerStack })
   const others = routes.filter(({ queueArn }) => !subscriptions.some((one) => one.queueArn === queueArn))
-  return { subscriptions, otherPatterns: others.flatMap(({ allPatterns }) => allPatterns) }
+  const plain = await readPlainPatterns(deployment, routes)
+  return {
+    subscriptions,
+    otherPatterns: [...others.flatMap(({ allPatterns }) => allPatterns), ...plain],
+    otherTargets: listOtherTargets(),
+  }
+}
+
+/** A subscriber that the role may not read is left out. If one of the stacks has it, it is among the other targets. */
+async function readPlainPatterns(
+  deployment: Deployment,
+  routes: readonly ConsumerRoute[],
+): Promise<unknown[]> {
+  const rules = await findOtherRules(deployment, routes)
+  const patterns = rules.filter(({ isEnabled }) => isEnabled).map(({ pattern }) => pattern)
+  for (const subscriber of await findOtherSubscribers(deployment, routes)) {
+    const details = await deployment.subscriberDetails(subscriber).catch(goOnIfDenied)
+    if (details !== undefined) patterns.push(asRulePattern(details.systemFilter))
+  }
+  return patterns
+}
+
+function hasOtherTaker({ otherPatterns, otherTargets }: KnownConsumers, timer: Timer): boolean {
+  const { source, type = '', publishedAt } = timer
+  const patterns = otherTargets
+    .filter(({ from, until }) => from <= publishedAt && publishedAt <= until)
+    .filter(({ handles, namesBesideAll }) => (namesBesideAll ?? handles)?.(type) !== false)
+    .map(({ pattern }) => pattern)
+  return matchPatterns([...otherPatterns, ...patterns], { source, type }) !== 'no'
 }
 
 /** Applies the rules at the top of this file. */
-export function judgeTimer(
-  { subscriptions, otherPatterns }: KnownConsumers,
-  timer: Timer,
-): ReadonlyMap<string, OwedTimer> {
-  const { source, type, writtenAt, publishedAt } = timer
+export function judgeTimer(known: KnownConsumers, timer: Timer): ReadonlyMap<string, OwedTimer> {
+  const { subscriptions } = known
+  const { type = '', writtenAt, publishedAt } = timer
   const former = subscriptions.filter((one) =>
     listPeriodsAt(one, writtenAt).some((period) => hasOwnHandler(one, period, timer, writtenAt)),
   )
-  if (former.length === 0 || matchPatterns(otherPatterns, { source, type }) !== 'no') return NOBODY
+  if (former.length === 0 || hasOtherTaker(known, timer)) return NOBODY
 
   const takes = (one: Subscription, period: Period | undefined): boolean =>
-    mayTakeType(one, period, timer) && (former.includes(one) || !period?.handles?.('*'))
+    mayTakeType(one, period, timer) && (former.includes(one) || period?.namesBesideAll?.(type) !== false)
   const whenSent = subscriptions.filter((one) =>
     listPeriodsAt(one, publishedAt).some((period) => takes(one, period)),
   )
@@ -129,7 +167,11 @@ export function judgeTimer(
   for (const one of candidates) {
     const mayHaveArrived = whenSent.includes(one)
     if (whenSent.length > 0 && !mayHaveArrived) continue
-    const writtenFor = (former.includes(one) ? [one] : former).map(({ name }) => name)
+    // A consumer that may be a mere audit log is owed nothing.
+    if (!former.includes(one) && isLeftToCatchAll(one.periods[0], type)) continue
+    const writtenFor = (former.includes(one) ? [one] : former).map((owner) =>
+      listNamesSince(owner, writtenAt),
+    )
     const found =
       today.length === 0 ? expectWithoutHandler(one, timer, mayHaveArrived) : expectWithHandler(one, timer)
     if (found)
@@ -139,6 +181,10 @@ export function judgeTimer(
       })
   }
   return owed
+}
+
+function listNamesSince(subscription: Subscription, at: number): string[] {
+  return [subscription, ...periodsSince(subscription, at)].flatMap(({ name }) => name ?? [])
 }
 
 /** During a deployment, both the old and the new period may apply. */

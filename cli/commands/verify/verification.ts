@@ -20,7 +20,7 @@ export interface Verification {
   readonly consumers: readonly ConsumerResult[]
   /** The stack's consumers that don't take this outbox's sources from its bus, if any. They don't affect `complete`. */
   readonly foreignConsumers?: readonly string[]
-  /** The events for whose type no consumer has a handler of its own. Empty unless all consumers were checked. */
+  /** The events for whose type no consumer has a handler of its own, except stranded timers. Empty unless all consumers were checked. */
   readonly unwanted: readonly UnwantedType[]
   /** What could not be checked. */
   readonly gaps: readonly string[]

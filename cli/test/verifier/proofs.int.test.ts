@@ -74,7 +74,7 @@ it("the keeper's move does not hide a loss in a busy queue", async () => {
   await cloud.clock.advance('5m')
 })
 
-it('a dead letter that expires after `keepDeadLettersFor` is not missing', async () => {
+it('a dead letter that expires after `keepDeadLettersFor` is not missing, even if that limit is raised', async () => {
   await publish(order('Paid', 'expired', 1, { isBad: true }))
   await cloud.clock.skip('15d')
   const result = await verify(['--consumer', 'Brief'])
@@ -83,4 +83,10 @@ it('a dead letter that expires after `keepDeadLettersFor` is not missing', async
     { code: 'deadLettersExpired', entries: [{ aggregateId: 'expired' }] },
   ])
   expect(await runVerifier(cloud)).toMatchObject({ missing: 0, completed: true })
+
+  await cloud.deploy(
+    assembly([{ ...MAIL, constructId: 'Mailer' }, STOCK, { ...BRIEF, keepDeadLettersDays: 30 }]),
+  )
+  await cloud.clock.advance('5m')
+  expect(countsIn(await verify(['--consumer', 'Brief']))).toEqual({ Brief: { unknown: 1 } })
 })

@@ -21,7 +21,7 @@ import { type FoundConsumers, listBusSubscribers } from './routes.js'
 import { StackHistories } from './stack-histories.js'
 import { type PageLimit, parseStackName, type StackHistory } from './stack-history.js'
 import { isWorthReporting } from './stacks-to-search.js'
-import { buildSubscription } from './subscription-periods.js'
+import { buildSubscription, listOtherTargets, type OtherTarget } from './subscription-periods.js'
 import {
   buildTimeline,
   type DeployedConsumer,
@@ -79,6 +79,8 @@ export interface FoundSubscriptions {
   readonly unfoundStacks: number
   /** The announced subscriptions that none of those stacks has deployed yet. */
   readonly awaited: readonly ReleaseStart[]
+  /** What else those stacks have sent the bus's events to, besides `subscriptions`. */
+  readonly listOtherTargets: () => OtherTarget[]
 }
 
 /**
@@ -147,6 +149,7 @@ async function findSubscriptions(
     stacks: stacks.histories.map(({ name }) => name),
     unfoundStacks: consumer === undefined ? unfoundStacks(deployment.outbox, stacks) : 0,
     awaited: listAwaitedReleases(timeline),
+    listOtherTargets: () => listOtherTargets(timeline, subscriptions),
   }
 }
 

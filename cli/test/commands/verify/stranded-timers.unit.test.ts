@@ -17,6 +17,7 @@ function period(
     patterns: [{ source: ['shop'], ...(!takesAll && { 'detail-type': types }), ...pattern }],
     unprovenPatterns: [],
     handles: (type: string) => takesAll || types.includes(type),
+    ...(takesAll && { namesBesideAll: (type: string) => types.includes(type) }),
     ...more,
   }
 }
@@ -33,6 +34,8 @@ const consumer = (name: string, ...periods: object[]) => ({
 const DUE = period(0, ['Due'])
 const RENAMED = [DUE, period(200, ['New'])]
 const BILLING = consumer('Billing', ...RENAMED)
+/** Up to 0.18.0, a deployment did not say which types a consumer names beside `'*'`. */
+const oldCatchAll = (from: number) => ({ ...period(from, ['*']), namesBesideAll: undefined })
 const filter = (plan: string) => ({ pattern: { detail: { plan: [plan] } } })
 
 it.each([
@@ -45,6 +48,11 @@ it.each([
   [
     'only an audit log takes it',
     [BILLING, consumer('Audit', period(0, ['*']))],
+    { Billing: 'stranded false' },
+  ],
+  [
+    "its consumer named it beside `'*'`",
+    [consumer('Billing', period(0, ['Due', '*']), period(200, ['New']))],
     { Billing: 'stranded false' },
   ],
   [
@@ -83,7 +91,7 @@ it.each([
     { Billing: 'expected' },
   ],
 ])('a timer is owed if %s', (_, subscriptions, expected) => {
-  const owed = [...judgeTimer({ subscriptions, otherPatterns: [] }, TIMER)]
+  const owed = [...judgeTimer({ subscriptions, otherPatterns: [], otherTargets: [] }, TIMER)]
   expect(
     Object.fromEntries(owed.map(([name, { expectation }]) => [name, Object.values(expectation).join(' ')])),
   ).toEqual(expected)
@@ -103,6 +111,9 @@ it.each([
   ],
   ["its consumer now has a `'*'` handler", [consumer('Billing', DUE, period(200, ['*']))]],
   ["only a `'*'` handler took it", [consumer('Audit', period(0, ['*']), period(200, ['New']))]],
+  ["it moved to a consumer that also has `'*'`", [BILLING, consumer('Mail', period(200, ['Due', '*']))]],
+  ['it may have moved to such a consumer', [BILLING, consumer('Mail', oldCatchAll(200))]],
+  ['it may have moved there since', [BILLING, consumer('Mail', oldCatchAll(400))]],
   ['another consumer has always taken it', [BILLING, consumer('Mail', DUE)]],
   ['it moved to another consumer in time', [BILLING, consumer('Mail', period(200, ['Due']))]],
   [
@@ -122,7 +133,18 @@ it.each([
   ],
   ["another app's consumer takes it", [BILLING], DUE.patterns],
 ])('a timer is owed to nobody if %s', (_, subscriptions, otherPatterns = []) => {
-  expect(judgeTimer({ subscriptions, otherPatterns }, TIMER).size).toBe(0)
+  expect(judgeTimer({ subscriptions, otherPatterns, otherTargets: [] }, TIMER).size).toBe(0)
+})
+
+it.each([
+  ['took its type when it was sent', { from: 200, until: 400 }, 0],
+  ['was removed before', { from: 200, until: 299 }, 1],
+  ['came and went afterwards', { from: 301, until: 400 }, 1],
+  ['had no handler for it', { from: 200, until: 400, handles: () => false }, 1],
+  ['was an audit log', { from: 200, until: 400, namesBesideAll: () => false }, 1],
+])('a removed target counts only if it may have handled the timer: it %s', (_, target, owed) => {
+  const otherTargets = [{ pattern: { source: ['shop'] }, ...target }]
+  expect(judgeTimer({ subscriptions: [BILLING], otherPatterns: [], otherTargets }, TIMER).size).toBe(owed)
 })
 
 it.each([

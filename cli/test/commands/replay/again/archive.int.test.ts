@@ -20,19 +20,27 @@ async function check() {
 it('runs archived and recent events again, and the hourly check follows a second run that has no row', async () => {
   let ids = []
   const range = await during(async () => {
-    ids = await publish(['archived', 'lost'], { keys })
+    ids = await publish(['archived', 'lost', 'dropped'], { keys })
     await cloud.clock.skip('28h')
     await publish(['recent'], { keys })
   })
-  provider.statusOf = (_, id) => (id === 'lost' ? 503 : 200)
-  expect(await replay(`--to Mail --again ${range}`)).toMatchObject({ code: 0, from: 'both', sent: 3 })
+  provider.statusOf = (_, id) => (id === 'lost' || id === 'dropped' ? 503 : 200)
+  expect(await replay(`--to Mail --again ${range}`)).toMatchObject({ code: 0, from: 'both', sent: 4 })
   expect(calls('Mail', 'archived', 'lost', 'recent')).toEqual([2, 1, 2])
   expect(await check()).toMatchObject({ missing: 0 })
 
   await purge('Mail')
   provider.statusOf = () => 200
   await check()
-  expect(await check()).toMatchObject({ missing: 1, lines: expect.stringContaining(ids[1]) })
+  expect(await check()).toMatchObject({ missing: 2, lines: expect.stringContaining(ids[1]) })
+
+  const { out } = await cli('verify --since 5h')
+  expect.soft(out).toContain('It also checked 3 second runs of other events')
+  expect.soft(out).toMatch(new RegExp(`${ids[1]} +second run`))
+  const drop = (eventId, id) => cli(`drop ${eventId} --consumer Mail --aggregate Order/${id} --yes`)
+  expect.soft((await drop(ids[0], 'archived')).error).toContain('Mail has already handled it')
+  expect.soft((await drop(ids[2], 'lost')).error).toContain('has no row')
+  expect(await drop(ids[2], 'dropped')).toMatchObject({ code: 0 })
 
   const { code, error } = await cli('verify --resend --since 5h --yes')
   const [, advice] = /`outbox replay (--to Mail --again --event \S+)/.exec(error) ?? []
