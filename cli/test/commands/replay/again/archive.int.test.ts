@@ -43,8 +43,11 @@ it('runs archived and recent events again, and the hourly check follows a second
   expect(await drop(ids[2], 'dropped')).toMatchObject({ code: 0 })
 
   const { code, error } = await cli('verify --resend --since 5h --yes')
-  const [, advice] = /`outbox replay (--to Mail --again --event \S+)/.exec(error) ?? []
-  expect({ code, advice }, error).toEqual({ code: 1, advice: `--to Mail --again --event ${ids[1]}` })
+  const [, advice] = /`outbox replay (--to Mail --again --event \S+ --include-old)/.exec(error) ?? []
+  expect({ code, advice }, error).toEqual({
+    code: 1,
+    advice: `--to Mail --again --event ${ids[1]} --include-old`,
+  })
   expect(await replay(advice)).toMatchObject({ code: 0, sent: 1 })
   expect(calls('Mail', 'archived', 'lost', 'recent')).toEqual([2, 2, 2])
   expect(await check()).toMatchObject({ missing: 0 })
