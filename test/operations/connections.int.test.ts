@@ -171,9 +171,9 @@ testSections(setup, CONNECTIONS, {
 
     expect(after).toMatch(/^Disabled +1 unknown$/m)
     expect(received()).not.toContain(missedId)
-    expect(
-      await step('outbox replay --stack <stack> --since <time> --to <consumer>', { names }),
-    ).toContain('done: 1 sent')
+    expect(await step('outbox replay --stack <stack> --since <time> --to <consumer>', { names })).toContain(
+      'done: 1 sent',
+    )
     await cloud.clock.advance('1m')
     expect(received()).toContain(missedId)
   },

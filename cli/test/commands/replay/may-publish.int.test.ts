@@ -116,10 +116,7 @@ describe('after a deployment that renames the view, and adds two consumers', () 
   it('the view gets past events only with --may-publish, also when the replay is resumed', async () => {
     await cloud.deploy(assembly([{ ...VIEW, name: 'ViewV2', formerName: 'View' }, CACHE, BOOKS, SHIPPING]))
     await cloud.clock.advance('2m')
-    for (const words of [
-      fill('ViewV2'),
-      `${fill('ViewV2')} --include-old`,
-    ])
+    for (const words of [fill('ViewV2'), `${fill('ViewV2')} --include-old`])
       expect(await replay(words), words).toMatchObject(refusal('ViewV2'))
     expect(await replay(`${fill('ViewV2')} --dry-run`)).toMatchObject({
       code: 0,
