@@ -16,7 +16,7 @@ export interface CheckedEvent extends EventFacts, Aggregate {
   /** Only for a timer that was sent while nobody took its type (`stranded-timers.ts`). Times are milliseconds since the epoch. */
   readonly stranded?: {
     readonly writtenAt: number
-    /** The consumers that must all have dropped its type, before it counts as dropped. Each has all its names since then. */
+    /** The consumers that must all have dropped it or its type, before it counts as dropped. Each has all its names since then. */
     readonly writtenFor: readonly (readonly string[])[]
     /** When the consumer took its type afterwards, if it has. No code of that consumer saw the timer before. */
     readonly takenAt?: number

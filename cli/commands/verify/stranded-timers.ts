@@ -15,7 +15,7 @@
 import { ignoreDenials } from '../denied-reads.js'
 import { goOnIfDenied } from '../errors.js'
 import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
-import { asRulePattern } from '../shared/deployment/deployed-route.js'
+import { asRulePattern, isSamePattern } from '../shared/deployment/deployed-route.js'
 import type { Deployment } from '../shared/deployment/deployment.js'
 import {
   expectedDelivery,
@@ -47,7 +47,7 @@ interface Timer extends MatchedEvent {
 /** All consumers that the role can see, also if the command checks only one. */
 interface KnownConsumers {
   readonly subscriptions: readonly Subscription[]
-  /** The live patterns of plain rules and subscribers, and of the consumers whose deployments could not be read. */
+  /** The live patterns of the plain rules and subscribers that no stack has, and of the consumers whose deployments could not be read. */
   readonly otherPatterns: readonly unknown[]
   readonly otherTargets: readonly OtherTarget[]
 }
@@ -114,11 +114,16 @@ async function readKnownConsumers(
   })
   const { routes } = await findConsumers(deployment, { consumerStack: search.consumerStack })
   const others = routes.filter(({ queueArn }) => !subscriptions.some((one) => one.queueArn === queueArn))
-  const plain = await readPlainPatterns(deployment, routes)
+  const otherTargets = listOtherTargets()
+  // A stack's history says since when its rule has existed. Any other rule may always have been there.
+  const deployed = otherTargets.filter(({ until }) => until === Number.POSITIVE_INFINITY)
+  const plain = (await readPlainPatterns(deployment, routes)).filter(
+    (live) => !deployed.some(({ pattern }) => isSamePattern(pattern, live)),
+  )
   return {
     subscriptions,
     otherPatterns: [...others.flatMap(({ allPatterns }) => allPatterns), ...plain],
-    otherTargets: listOtherTargets(),
+    otherTargets,
   }
 }
 

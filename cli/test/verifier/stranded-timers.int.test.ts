@@ -146,9 +146,23 @@ it('a timer is not missing if any target has taken over its type, or once it is 
   await drop('--consumer Billing --type ByType')
   expect.soft(countsIn(await verify())['Billing']).toEqual({ dropped: 2 })
 
-  await drop('--consumer Billing --type ById')
   await cloud.deploy(
     assembly([AUDIT, TRIALS, { ...billing(), name: 'Invoices', formerName: 'Billing' }, named]),
   )
   expect(countsIn(await verify())['Invoices']).toEqual({ dropped: 2 })
+})
+
+it('a later rule does not hide a loss, and a later consumer is not owed a dropped timer', async () => {
+  await cloud.deploy(assembly([AUDIT, TRIALS, billing('ToRule', 'Taken')]))
+  await cloud.clock.advance('2s')
+  const taken = timer('Taken', 'taken', 10)
+  await publish(timer('ToRule', 'late', 10), taken)
+  await cloud.deploy(assembly([AUDIT, TRIALS, billing()]))
+  await cloud.clock.advance('18m')
+  await cli(`drop ${taken.eventId} --aggregate Order/taken --consumer Billing --yes`.split(' '))
+
+  const next: Deployed = { name: 'Next', types: ['Taken'] }
+  await cloud.deploy(assembly([AUDIT, TRIALS, billing('ToRule'), next], { construct: WithPlainRule }))
+  await cloud.clock.advance('2m')
+  expect(missingIn(await verify())).toEqual({ Billing: ['late'] })
 })

@@ -1,5 +1,5 @@
-// Finds scheduled events that a consumer used to take, and no longer does. Their loss raises no alarm, and `verify` does
-// not report it, because both go by what the consumer takes when an event is published.
+// Finds scheduled events that a consumer used to take, and no longer does. `verify` reports such a loss only once
+// the event is sent, and not if a filter has changed, or if another consumer takes the type.
 
 import { eventTime } from '../../../../lib/event/event-time.js'
 import { ATTRIBUTE, OWNER } from '../../../../lib/store/layout.js'
@@ -73,7 +73,7 @@ export function warnOfMissedEvents(subscription: Subscription, events: readonly 
   const missed = events.filter((event) => usedToTake(subscription, event) && !takesNow(subscription, event))
   return [...Map.groupBy(missed, ({ type }) => type)].map(([type, { length }]) =>
     warning(
-      `${subscription.name} no longer takes at least ${plural(length, 'scheduled event')} of the type ${type}. No alarm will report the loss`,
+      `${subscription.name} no longer takes at least ${plural(length, 'scheduled event')} of the type ${type}, and will not get them when they are sent`,
       `if it still needs them, give it back their event definition, handler and filter, until ${inlineCommand(`list --status scheduled --type ${shellWord(type)}`)} no longer shows them`,
     ),
   )

@@ -79,9 +79,10 @@ async function surveyEvents(
   return survey
 }
 
-function describeNoMatch({ matched }: Survey, { runs, eventIds }: SecondRunRequest): Finding[] {
+/** If the outbox has none of the chosen events, `describeUnfound` explains that. */
+function describeNoMatch({ matched, unfound }: Survey, { runs, eventIds }: SecondRunRequest): Finding[] {
   const text = `${runs.consumer.name} handled ${plural(eventIds.size, 'event')} in that range, but this outbox has none of them that matches your filters`
-  return matched === 0 ? [{ kind: 'refusal', text }] : []
+  return matched === 0 && unfound.size < eventIds.size ? [{ kind: 'refusal', text }] : []
 }
 
 function describeRepeats({ byType, second, reopened }: Survey, { runs }: SecondRunRequest): Finding[] {

@@ -153,6 +153,7 @@ it.each(['Mail', 'Books'])(
       expect(await replay(`--to ${name} --again ${flags}`)).toMatchObject({
         sent: 0,
         leftOut: { sentAgain: 1, dropped: 1 },
+        error: expect.stringContaining('add --include-old'),
       })
 
     expect(await cli(`redrive --consumer ${name} --all --yes`)).toMatchObject({ code: 0 })
@@ -178,6 +179,8 @@ it('names an event whose row is gone, keeps its record, and sends the rest', asy
     sent: 1,
     error: expect.stringContaining(gone),
   })
+  const alone = await replay(`--to Books --again --event ${gone}`)
+  expect(alone).toMatchObject({ code: 1, error: expect.not.stringContaining('filters') })
   expect(await commits('Books', 'gone', 'kept')).toEqual([1, 2])
   const Key = { pk: `INBOX#Books#${gone}`, sk: 'INBOX' }
   expect((await db.get({ TableName: cloud.physicalId('Shop/Work'), Key })).Item).toBeDefined()
