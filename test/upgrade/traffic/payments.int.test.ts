@@ -4,7 +4,7 @@
 import { expect, it } from 'vitest'
 import { useShortPolls } from '../../../cli/test/commands/erase/short-polls.js'
 import { INTERRUPTIONS } from './definitions.js'
-import { type ReleasedApp, ROUNDS, setUpReleasedApp, type Version } from './set-up.js'
+import { type ReleasedApp, ROUNDS, released, setUpReleasedApp, type Version } from './set-up.js'
 import { STACKS } from './stacks.js'
 
 useShortPolls()
@@ -75,20 +75,10 @@ it("each version finishes the other's tries within the day, and skips the orders
     await interruptAndDeploy(app, round, version)
     await app.cloud.clock.advance('20m')
     await expectChargedOnce(app, `after the ${round}`)
-    expect(
-      await app.command(
-        'replay',
-        '--from',
-        'rows',
-        '--since',
-        '1d',
-        '--to',
-        'Pay',
-        '--type',
-        'Changed',
-        '--yes',
-      ),
-    ).toContain(` ${app.written.size} sent`)
+    // Today's command would leave out what is handled, and it is the consumer that has to skip it.
+    const replay = 'replay --from rows --since 1d --to Pay --type Changed --yes'
+    const { output } = await app.runCommand(released, ...replay.split(' '))
+    expect(output).toContain(` ${app.written.size} sent`)
     await app.cloud.clock.advance('2m')
     await expectChargedOnce(app, `after the replay that follows the ${round}`)
   }
