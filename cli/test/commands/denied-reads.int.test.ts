@@ -36,7 +36,8 @@ const [MAPPING, SCAN, TARGETS] = ['lambda:GetEventSourceMapping', 'dynamodb:Scan
 it.each<[command: string, harmless: string[]]>([
   ['status', [STACK_SEARCH, ALARMS, SCAN, MAPPING]],
   ['history Order/good', [STACK_SEARCH, ALARMS]],
-  ['verify', [STACK_SEARCH]],
+  // GetItem gives the same answers.
+  ['verify', [STACK_SEARCH, 'dynamodb:BatchGetItem']],
   ['list --status published --aggregate Order/good', []],
   ['list --status dead --consumer Shipping', []],
   ['show HANDLED --aggregate Order/good', []],

@@ -278,7 +278,7 @@ it('gives a renamed consumer its events, and its inbox before them', async () =>
   // The inbox knows the events from before the rename.
   expect(
     await run('Operator', 'replay', '--aggregate', 'Thing/a', '--to', 'Accounts', '--yes'),
-  ).toMatchObject({ code: 1, error: expect.stringContaining('Accounts has already handled 7 of 7 events') })
+  ).toMatchObject({ code: 1, error: expect.stringContaining('Accounts has already handled every event') })
 })
 
 it('does not call a queue empty before SQS has had the time to count it', async () => {

@@ -73,7 +73,7 @@ it('leaves out the same when it is resumed, and an earlier release finds no cons
   const { Item } = await documents.send(
     new GetCommand({ TableName: cloud.physicalId('Shop/Outbox/Table'), Key }),
   )
-  expect(Item?.['outboxReplay'].plan.consumer.name).toBe('Big')
+  expect(Item?.['outboxReplay'].plan.consumer.name).toBe('Big --subscribed')
   expect(await replay(['--resume', id])).toMatchObject({
     code: 0,
     sent: 1,

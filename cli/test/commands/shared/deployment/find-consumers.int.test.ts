@@ -127,12 +127,15 @@ describe.each(CONSUMERS.filter((name) => name !== 'FarCut'))('the consumer %s', 
 it("asks for the stack of a consumer without a rule, unless that stack's events show its outbox", async () => {
   expect((await run('Operator', 'list --status dead --consumer FarCut')).code).toBe(0)
   const replay = `replay --aggregate ${AGGREGATE} --dry-run --to FarCut`
-  expect((await run('Replayer', replay)).error).toContain('use --consumer-stack Mailing')
-  expect((await run('Replayer', `${replay} --consumer-stack Mailing`)).code).toBe(0)
+  expect((await run('Replayer', replay)).code).toBe(0)
+  expect((await run('Guesser', replay)).error).toContain('use --consumer-stack Mailing')
+  expect((await run('Guesser', `${replay} --event ${event.eventId} --consumer-stack Mailing`)).code).toBe(0)
 })
 
 it('replays to a consumer in another stack, and can read that record again', async () => {
-  expect(await run('Replayer', `replay --aggregate ${AGGREGATE} --to Far --yes`)).toMatchObject({
+  expect(
+    await run('Replayer', `replay --aggregate ${AGGREGATE} --event ${event.eventId} --to Far --yes`),
+  ).toMatchObject({
     code: 0,
     json: { to: 'Far', sent: 1 },
   })
@@ -141,7 +144,10 @@ it('replays to a consumer in another stack, and can read that record again', asy
 
 it('resumes a replay to a consumer that was found through the bus', async () => {
   // This role finds the consumer, but may not send to it.
-  const stopped = await run('Pauser', `replay --aggregate ${AGGREGATE} --to Far --yes`)
+  const stopped = await run(
+    'Pauser',
+    `replay --aggregate ${AGGREGATE} --event ${event.eventId} --to Far --yes`,
+  )
   expect(stopped).toMatchObject({ code: 1, json: { sent: 0 } })
   expect(await run('Replayer', `replay --resume ${stopped.json.id} --yes`)).toMatchObject({
     code: 0,
@@ -149,14 +155,20 @@ it('resumes a replay to a consumer that was found through the bus', async () => 
   })
 })
 
-it('replays with a role that may not read the bus', async () => {
+it('replays a named event with a role that may not read the bus', async () => {
   for (const to of ['Near', 'Cut', 'Far --consumer-stack Other'])
-    expect((await run('Blind', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(0)
+    expect(
+      (await run('Blind', `replay --aggregate ${AGGREGATE} --event ${event.eventId} --dry-run --to ${to}`))
+        .code,
+    ).toBe(0)
 })
 
 it("does not take another outbox's consumer, or one outside the named stack", async () => {
   for (const to of ['Foreign', 'ForeignCut', 'Shared --consumer-stack Shop']) {
-    expect((await run('Replayer', `replay --aggregate ${AGGREGATE} --dry-run --to ${to}`)).code).toBe(1)
+    expect(
+      (await run('Replayer', `replay --aggregate ${AGGREGATE} --event ${event.eventId} --dry-run --to ${to}`))
+        .code,
+    ).toBe(1)
     expect((await run('Pauser', `pause --dry-run --consumer ${to}`)).code).toBe(1)
   }
   expect(namesOf((await run('admin', 'status', 'Other')).json.consumers)).toEqual([
@@ -185,7 +197,7 @@ it("does not drop for another outbox's consumer in this stack, or replay to it, 
 })
 
 it("replays to the outbox's consumer, and not to another outbox's with that name in this stack", async () => {
-  const replay = `replay --aggregate ${AGGREGATE} --to Far --yes`
+  const replay = `replay --aggregate ${AGGREGATE} --event ${event.eventId} --to Far --yes`
   expect((await run('admin', replay)).json).toMatchObject({ to: 'Far', sent: 1 })
   expect((await run('admin', `${replay} --consumer-stack Shop`)).json).toMatchObject({ to: 'Shop/Far' })
 })
