@@ -92,7 +92,9 @@ it('after a switch to an earlier copy, the old inbox keeps an outside effect fro
   await run(recover.replaceAll('<consumer>', 'Shipping'))
   await run('resume --consumer Shipping')
   for (const consumer of ['Mail', 'Shipping'])
-    expect(await run(`replay --to ${consumer} --aggregate Order/4`, 1)).toContain('already handled 1 of 1')
+    expect(await run(`replay --to ${consumer} --aggregate Order/4`, 1)).toContain(
+      'already handled every event',
+    )
   await cloud.clock.advance('1m')
   expect(await readEffects('Shipping')).toEqual([1, 2, 3, 4, 5])
   // The other three mails are noted in the old table.
@@ -143,7 +145,7 @@ it("a consumer's own inbox is restored with the page's sample, and `recover` nam
   await cloud.deploy(synth({ inboxTable, outboxTable, oldTable, ownInbox: { table, code } }))
   await run(recover)
   await run('resume --consumer Notify')
-  expect(await run('replay --to Notify --aggregate Order/8', 1)).toContain('already handled 1 of 1')
+  expect(await run('replay --to Notify --aggregate Order/8', 1)).toContain('already handled every event')
   await cloud.clock.advance('5m')
   expect((await readEffects('Notify')).filter((order) => order > 7)).toEqual([8, 9])
   expect(await run('status')).toMatch(/consumer Notify +0 waiting, 0 dead/)

@@ -2,15 +2,21 @@
 // replay says if it has none.
 
 import { matchesFilters, namedEventIds, type ReplayFilters } from '../../replay/filters.js'
+import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import { inBatches, type ReplaySource, type SourceItem } from '../../replay/source.js'
 import { CliError } from '../errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { readInbox } from '../shared/outcomes/inbox-records.js'
+import { filterHints } from '../shared/selection/no-match.js'
 import { listFirst } from '../text.js'
-import type { PlannedReplay } from './results.js'
 
-type Replay = Pick<PlannedReplay, 'plan' | 'source' | 'before'>
+interface Replay {
+  readonly plan: ReplayPlan
+  readonly source?: ReplaySource
+  /** The record of the run being resumed. */
+  readonly before?: ReplayRecord
+}
 
 /** `--to` with `--event` sends everything but what the consumer has handled, under any `effects`. */
 export function withoutHandled(
@@ -62,4 +68,11 @@ export async function describeUnfoundIds({ plan: { filters }, source }: Replay):
   return unfound.size === 0 || unfound.size === named.length
     ? undefined
     : `Found no delivered event with the ID ${listFirst([...unfound])}`
+}
+
+/** Sentences to append if the filters match nothing, such as for an ID in upper case. */
+export function spellingHints(filters: ReplayFilters): string {
+  const { eventTypes: type, aggregate, context } = filters
+  const ofIds = namedEventIds(filters).flatMap((event) => filterHints({ event }))
+  return [...filterHints({ type, aggregate, context }), ...ofIds].map((hint) => ` ${hint}`).join('')
 }

@@ -9,6 +9,7 @@ import { inlineCommand } from '../../printed-command.js'
 import { type ConsumerAddress, explainReadError } from '../../shared/deployment/consumer.js'
 import type { Deployment } from '../../shared/deployment/deployment.js'
 import { plural } from '../../text.js'
+import { spellingHints } from '../named-events.js'
 import { HandledRuns } from './handled-runs.js'
 
 export interface ChosenRuns {
@@ -50,7 +51,7 @@ export async function chooseRuns(
   })
   if (eventIds.size === 0)
     throw new CliError(
-      `The inbox of ${name} has no event that it handled ${filterText({ ...range, eventTypes, eventId })}. After a rename, ${inlineCommand('doctor')} shows how to copy its former inbox. To send what it has not handled, leave out --again`,
+      `The inbox of ${name} has no event that it handled ${filterText({ ...range, eventTypes, eventId })}.${spellingHints(filters)} After a rename, ${inlineCommand('doctor')} shows how to copy its former inbox. To send what it has not handled, leave out --again`,
     )
   // An ID without a time is not one of an outbox's.
   const timed = [...eventIds].filter((id) => eventTime(id) !== undefined)

@@ -80,7 +80,8 @@ it('`verify --resend` does not send an old event that other code has handled', a
 
 it("a replay needs --include-old for an event that its receiver's inbox has forgotten", async () => {
   const replay = 'replay --yes'
-  expect(await run(`${replay} --aggregate Order/forgotten --to Brief`)).toMatchObject({
+  const [{ eventId }] = JSON.parse((await run('history Order/forgotten --json')).out).events
+  expect(await run(`${replay} --event ${eventId} --to Brief`)).toMatchObject({
     code: 1,
     error: expect.stringContaining('add --include-old'),
   })
@@ -89,7 +90,7 @@ it("a replay needs --include-old for an event that its receiver's inbox has forg
   expect(subscribed.error).not.toContain('what a replay sent it')
   // Mail still remembers its events, and Brief takes no replays from the bus.
   expect(await run(`${replay} --aggregate Order/deleted --to Mail`)).toMatchObject({
-    error: expect.stringContaining('Mail has already handled 2 of 2 events'),
+    error: expect.stringContaining('Mail has already handled every event'),
   })
   expect(await run(`${replay} --aggregate Order/forgotten`)).toMatchObject({ code: 0 })
   expect(await effects('Brief', 'forgotten')).toEqual([1])
@@ -138,7 +139,7 @@ describe('an outside effect whose try has failed, and whose message was lost', (
     await must('resume', '--consumer', 'Mail')
     await cloud.clock.skip('25h')
 
-    expect(await run('replay --aggregate Order/tried --to Mail --yes')).toMatchObject({
+    expect(await run(`replay --event ${eventId} --to Mail --yes`)).toMatchObject({
       code: 1,
       error: expect.stringContaining(`Mail first tried ${eventId} over 23 h`),
     })

@@ -149,7 +149,7 @@ it.each(['Mail', 'Books'])(
     })
     expect(await cli(`drop ${ids[1]} --consumer ${name} --yes`)).toMatchObject({ code: 0 })
     provider.statusOf = () => 200
-    for (const flags of [range, `--event ${ids[0].toUpperCase()} --event ${ids[1]}`])
+    for (const flags of [range, `--event ${ids[0]} --event ${ids[1]}`])
       expect(await replay(`--to ${name} --again ${flags}`)).toMatchObject({
         sent: 0,
         leftOut: { sentAgain: 1, dropped: 1 },
@@ -234,6 +234,7 @@ describe('refuses', () => {
     [`--since ${HOUR_AGO}`, 2, /needs --since and --until/],
     [`--since ${HOUR_AGO} --until 2999-01-01`, 2, /--until in the past/],
     ['--since 2020-01-01 --until 2020-01-02', 1, /has no event that it handled since 2020/],
+    ['--event 01A2A8B6-BFD3-7E98-A700-10B94E88B759', 1, /Did you mean --event 01a2a8b6/],
     ['--since 1h --subscribed', 2, /leave out --subscribed/],
   ])('the flags %s', async (flags, code, message) => {
     expect(await replay(`--to Mail --again ${flags}`)).toMatchObject({
