@@ -109,7 +109,7 @@ it('`verify` and `replay` do what they can, and then fail, if events of their ra
   expect(await run('verify --consumer Mail --until 31d')).toMatchObject(failure)
   expect(await run('replay --from rows --since 60d --type Placed --to Mail --yes')).toMatchObject({
     ...failure,
-    out: expect.stringContaining('2 sent'),
+    out: expect.stringContaining('Left out: 2 handled'),
   })
   expect(await run('replay --from rows --since 60d --dry-run')).toMatchObject(failure)
   expect(await run('verify')).toMatchObject({ code: 0 })
