@@ -1,5 +1,5 @@
 // `drop --consumer X --type T` also gives up the timers that were written while X took T, if X no longer takes that type.
-// Otherwise `verify` calls each of them missing once it is sent (`verify/stranded-timers.ts`). The drop only writes a
+// Otherwise `verify` calls each of them missing once it is sent (`shared/deployment/stranded-timers.ts`). The drop only writes a
 // record, which covers the timers that are still scheduled too.
 
 import { PutCommand } from '@aws-sdk/lib-dynamodb'

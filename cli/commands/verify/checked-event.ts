@@ -2,6 +2,7 @@ import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { dueTime } from '../../../lib/event/due-time.js'
 import { sortWithinGroups } from '../../../lib/util/collections.js'
+import type { StrandedTimer } from '../shared/deployment/stranded-timers.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
 import type { EventFacts } from '../shared/outcomes/outcome.js'
 import type { PublishedEvent } from '../shared/rows/published-rows.js'
@@ -13,14 +14,8 @@ export interface CheckedEvent extends EventFacts, Aggregate {
   readonly mayBeForeign?: boolean
   /** `replay --again` has reopened it, and `publishedAt` is that time (`second-runs.ts`). */
   readonly isSecondRun?: boolean
-  /** Only for a timer that was sent while nobody took its type (`stranded-timers.ts`). Times are milliseconds since the epoch. */
-  readonly stranded?: {
-    readonly writtenAt: number
-    /** The consumers that must all have dropped it or its type, before it counts as dropped. Each has all its names since then. */
-    readonly writtenFor: readonly (readonly string[])[]
-    /** When the consumer took its type afterwards, if it has. No code of that consumer saw the timer before. */
-    readonly takenAt?: number
-  }
+  /** Only for a timer that was sent while nobody took its type. */
+  readonly stranded?: StrandedTimer
 }
 
 export function toCheckedEvent(row: PublishedEvent): CheckedEvent {

@@ -129,7 +129,7 @@ export const STORIES: readonly string[] = [
   'cli/test/accept/checks/release.int.test.ts',
   'test/guarantees/outages/entry-keeps-failing.int.test.ts',
   'local/test/services/dynamodb/engine.int.test.ts',
-  'cli/test/commands/replay/handled-events.int.test.ts',
+  'cli/test/commands/replay/named-events.int.test.ts',
   'cli/test/commands/erase/unlisted-changes.int.test.ts',
   'test/security/custom-bus-consumers.int.test.ts',
   'cli/test/commands/shared/deployment/foreign-consumers.int.test.ts',

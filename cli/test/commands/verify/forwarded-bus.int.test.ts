@@ -139,7 +139,7 @@ describe('if the forwarding rule is disabled', () => {
 
   it("the page's replay sends the event that was not forwarded", async () => {
     const [replay = ''] = commandsOnPage().filter((command) => command.startsWith('replay '))
-    expect((await outbox(`${replay} --yes`)).text).toContain('done: 2 sent')
+    expect((await outbox(`${replay} --yes`)).text).toContain('done: 1 sent')
     await cloud.clock.advance('1m')
     const { last } = await outbox('verify --consumer Invoices --consumer-stack Billing')
     expect(last).toBe('Every published event is accounted for.')

@@ -12,12 +12,14 @@
 // handlers are not known counts for all that its pattern matches, because it may have handled the timer. That goes for a plain
 // rule or subscriber, for another app's consumer, and for a `'*'` consumer that 0.18.0 or earlier has deployed.
 
-import { ignoreDenials } from '../denied-reads.js'
-import { goOnIfDenied } from '../errors.js'
-import { type MatchedEvent, matchPatterns } from '../shared/aws/pattern-match.js'
-import { asRulePattern, isSamePattern } from '../shared/deployment/deployed-route.js'
-import type { Deployment } from '../shared/deployment/deployment.js'
+import type { Clock } from '../../../../lib/util/clock.js'
+import { ignoreDenials } from '../../denied-reads.js'
+import { goOnIfDenied } from '../../errors.js'
+import { type MatchedEvent, matchPatterns } from '../aws/pattern-match.js'
+import { asRulePattern, isSamePattern } from './deployed-route.js'
+import type { Deployment } from './deployment.js'
 import {
+  type Expectation,
   expectedDelivery,
   hasOwnHandler,
   isLeftToCatchAll,
@@ -25,16 +27,12 @@ import {
   type Period,
   periodsSince,
   type Subscription,
-} from '../shared/deployment/expected-delivery.js'
-import { findConsumers } from '../shared/deployment/find-consumers.js'
-import { findOtherRules, findOtherSubscribers } from '../shared/deployment/listeners.js'
-import type { ConsumerRoute } from '../shared/deployment/routes.js'
-import type { OtherTarget } from '../shared/deployment/subscription-periods.js'
-import { readSubscriptions } from '../shared/deployment/subscriptions.js'
-import type { CheckedConsumer } from './checked-consumers.js'
-import type { CheckedEvent } from './checked-event.js'
-import type { SubscribedEvent } from './consumer-snapshot.js'
-import type { VerifyContext } from './options.js'
+} from './expected-delivery.js'
+import { findConsumers } from './find-consumers.js'
+import { findOtherRules, findOtherSubscribers } from './listeners.js'
+import type { ConsumerRoute } from './routes.js'
+import type { OtherTarget } from './subscription-periods.js'
+import { readSubscriptions } from './subscriptions.js'
 
 const DAY = 86_400_000
 
@@ -52,14 +50,34 @@ interface KnownConsumers {
   readonly otherTargets: readonly OtherTarget[]
 }
 
+/** The consumer took a timer's type when the timer was written, and nobody takes that type today. */
+interface Stranded {
+  readonly kind: 'stranded'
+  /** Whether it still took the type when the timer was sent. */
+  readonly mayHaveArrived: boolean
+}
+
+/** Why a consumer may be owed an event. */
+export type Owed = Exclude<Expectation, { kind: 'unwanted' }> | Stranded
+
+/** Times are milliseconds since the epoch. */
+export interface StrandedTimer {
+  readonly writtenAt: number
+  /** The consumers that must all have dropped it or its type, before it counts as dropped. Each has all its names since. */
+  readonly writtenFor: readonly (readonly string[])[]
+  /** When the consumer took its type afterwards, if it has. No code of that consumer saw the timer before. */
+  readonly takenAt?: number
+}
+
 /** What a consumer is owed instead of what its subscription says. */
-interface OwedTimer extends Pick<SubscribedEvent, 'expectation'> {
-  readonly stranded: NonNullable<CheckedEvent['stranded']>
+interface OwedTimer {
+  readonly expectation: Owed
+  readonly stranded: StrandedTimer
 }
 
 /** By queue ARN, the consumers that miss the event because it is a stranded timer. @throws CliError, the SDK's error */
 export type FindOwedTimer = (
-  event: Pick<CheckedEvent, 'occurredAt' | 'dueAt' | 'publishedAt'>,
+  event: { readonly occurredAt: string | null; readonly dueAt?: number; readonly publishedAt: number },
   content: MatchedEvent,
 ) => Promise<ReadonlyMap<string, OwedTimer>>
 
@@ -67,12 +85,9 @@ const NOBODY: ReadonlyMap<string, OwedTimer> = new Map()
 
 /** It reads nothing while each timer has a consumer. */
 export function searchForStrandedTimers(
-  {
-    options,
-    clock,
-  }: Pick<VerifyContext, 'clock'> & { readonly options: { readonly consumerStack?: string } },
+  { options, clock }: { readonly clock: Clock; readonly options: { readonly consumerStack?: string } },
   deployment: Deployment,
-  consumers: readonly Pick<CheckedConsumer, 'subscription'>[],
+  consumers: readonly { readonly subscription: Subscription }[],
 ): FindOwedTimer {
   const now = clock.now()
   const reads = new Map<number, Promise<KnownConsumers>>()
@@ -197,7 +212,8 @@ function listPeriodsAt(subscription: Subscription, at: number): Period[] {
   return periodsSince(subscription, at).filter(({ from }) => from <= at)
 }
 
-interface Judged extends Pick<SubscribedEvent, 'expectation'> {
+interface Judged {
+  readonly expectation: Owed
   readonly takenAt?: number
 }
 

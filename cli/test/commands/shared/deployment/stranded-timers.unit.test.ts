@@ -1,5 +1,8 @@
 import { expect, it } from 'vitest'
-import { judgeTimer, searchForStrandedTimers } from '../../../commands/verify/stranded-timers.js'
+import {
+  judgeTimer,
+  searchForStrandedTimers,
+} from '../../../../commands/shared/deployment/stranded-timers.js'
 
 /** It is written at 100, and sent at 300. */
 const TIMER = { source: 'shop', type: 'Due', detail: { plan: 'pro' }, writtenAt: 100, publishedAt: 300 }
