@@ -2,7 +2,7 @@
 
 import { BatchWriteItemCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb'
 import { MAX_SCANNED } from '../../lib/store/backlog.js'
-import { ATTRIBUTE, OWNER } from '../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER, REPLAY_PREFIX } from '../../lib/store/layout.js'
 import { newExpiringFence, SHARD_NAMES, shardKey } from '../../lib/store/row.js'
 import { chunk } from '../../lib/util/collections.js'
 import type { LocalCloud } from '../../local/cloud/index.js'
@@ -46,6 +46,8 @@ export async function countReads(
   const units = { row: 0, record: 0 }
   for (const { caller, operation, input, consumedCapacity } of cloud.calls().slice(firstCall)) {
     if (!caller.name.includes('Verifier') || operation !== 'BatchGetItem') continue
+    // Each run reads the head of the log of second runs once, and the idle hour counts that.
+    if (JSON.stringify(input).includes(REPLAY_PREFIX)) continue
     const isInbox = Object.keys(Object(input['RequestItems'])).some((table) => table.includes('Shipments'))
     units[isInbox ? 'record' : 'row'] += (consumedCapacity?.readUnits ?? 0) / events
   }
