@@ -10,7 +10,7 @@ import { INBOX_ATTRIBUTE } from '../../lib/consumer/inbox/inbox-store.js'
 import { DEFAULT_KEYS } from '../../lib/environment.js'
 import { READ_UNIT_BYTES } from '../../lib/limits.js'
 import { UNPUBLISHED_OWNERS } from '../../lib/store/backlog.js'
-import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX } from '../../lib/store/layout.js'
+import { ATTRIBUTE, OWNER, OWNER_INDEX, PARTITION_PREFIX, REPLAY_PREFIX } from '../../lib/store/layout.js'
 import { fenceTime, newFence, newRow, SHARD_COUNT, shardKey } from '../../lib/store/row.js'
 import type { LocalCloud } from '../../local/cloud/index.js'
 import { SOURCE } from '../shared/environment.js'
@@ -61,7 +61,7 @@ export async function serveTable(table: GeneratedTable): Promise<Served> {
     }
     // No checkpoint is stored, so each hourly run reads all events.
     if (target.endsWith('.PutItem')) return {}
-    if (!target.endsWith('.BatchGetItem')) return undefined
+    if (!target.endsWith('.BatchGetItem') || body.includes(REPLAY_PREFIX)) return undefined
     const { RequestItems = {} }: BatchGetItemInput = JSON.parse(body.toString())
     const items = Object.entries(RequestItems).map(([name, { Keys = [], ConsistentRead = false }]) => {
       const found = Keys.map(itemOf)
