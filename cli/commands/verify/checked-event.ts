@@ -1,6 +1,7 @@
 import type { Aggregate } from '../../../lib/consumer/inbox/inbox-store.js'
 import { metadataIn } from '../../../lib/event/detail.js'
 import { dueTime } from '../../../lib/event/due-time.js'
+import { aggregateKey } from '../../../lib/store/row.js'
 import { sortWithinGroups } from '../../../lib/util/collections.js'
 import type { StrandedTimer } from '../shared/deployment/stranded-timers.js'
 import { compareTimes, inHistoryOrder, positionIn } from '../shared/events/places.js'
@@ -34,10 +35,6 @@ export function toCheckedEvent(row: PublishedEvent): CheckedEvent {
     // The verdict only asks whether the detail lacks its metadata.
     detail: metadata['eventId'] === undefined ? {} : undefined,
   }
-}
-
-export function aggregateKey({ aggregateType, aggregateId }: Aggregate): string {
-  return `${aggregateType}#${aggregateId}`
 }
 
 /** Oldest first. Writers' clocks differ, so the versions decide within an aggregate. */

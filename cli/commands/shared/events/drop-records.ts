@@ -40,6 +40,14 @@ export function isTimerDrop({ reason, messageId }: DropRecord): boolean {
   return reason === ALL_TIMERS && messageId === null
 }
 
+/** The drop of a type gives up the timers that were written before it, whenever they are sent. */
+export function coversTimer(
+  { eventType, droppedAt }: DropRecord,
+  { type, writtenAt }: { readonly type: string; readonly writtenAt: number },
+): boolean {
+  return type === eventType && writtenAt <= Date.parse(droppedAt)
+}
+
 /** Who moved an aggregate with `outbox skip`. Like a drop's record, it has no payload, and never expires. */
 export interface SkipRecord {
   readonly skippedAt: string
