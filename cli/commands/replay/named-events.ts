@@ -2,14 +2,14 @@
 // replay says if it has none.
 
 import { matchesFilters, namedEventIds, type ReplayFilters } from '../../replay/filters.js'
-import type { ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
+import type { LeftOut, ReplayPlan, ReplayRecord } from '../../replay/replay-plan.js'
 import { inBatches, type ReplaySource, type SourceItem } from '../../replay/source.js'
 import { CliError } from '../errors.js'
 import type { AwsClients } from '../shared/aws/clients.js'
 import type { Consumer } from '../shared/deployment/consumer.js'
 import { readInbox } from '../shared/outcomes/inbox-records.js'
 import { filterHints } from '../shared/selection/no-match.js'
-import { listFirst } from '../text.js'
+import { listFirst, plural } from '../text.js'
 
 interface Replay {
   readonly plan: ReplayPlan
@@ -17,6 +17,10 @@ interface Replay {
   /** The record of the run being resumed. */
   readonly before?: ReplayRecord
 }
+
+const USE_AGAIN = 'To run its handler once more, use --again: see docs/replay.md#run-a-handler-again'
+
+const namesEvents = ({ eventId, aggregate }: ReplayFilters): boolean => (eventId ?? aggregate) !== undefined
 
 /** `--to` with `--event` sends everything but what the consumer has handled, under any `effects`. */
 export function withoutHandled(
@@ -45,8 +49,8 @@ export function withoutHandled(
 /** A time range may well have nothing that the consumer lacks, and a resumed run must be able to end. @throws what the source throws */
 export async function describeAllHandled({ plan, source, before }: Replay): Promise<string | undefined> {
   const { consumer, filters } = plan
-  const isNamed = (filters.eventId ?? filters.aggregate) !== undefined
-  if (consumer === undefined || source === undefined || before !== undefined || !isNamed) return undefined
+  if (consumer === undefined || source === undefined || before !== undefined || !namesEvents(filters))
+    return undefined
   let hasHandled = false
   for await (const item of source.read()) {
     if (item.kind !== 'event' || item.leftOut === 'unwanted' || !matchesFilters(item.event, filters)) continue
@@ -54,8 +58,15 @@ export async function describeAllHandled({ plan, source, before }: Replay): Prom
     hasHandled = true
   }
   return hasHandled
-    ? `${consumer.name} has already handled every event that you named. To run its handler once more, use --again: see docs/replay.md#run-a-handler-again`
+    ? `${consumer.name} has already handled every event that you named. ${USE_AGAIN}`
     : undefined
+}
+
+/** For a time range that had nothing to send. Named events get the refusal of `describeAllHandled` instead. */
+export function handledRangeHints({ consumer, filters }: ReplayPlan, { handled }: LeftOut = {}): string[] {
+  return consumer === undefined || handled === undefined || namesEvents(filters)
+    ? []
+    : [`${consumer.name} has already handled ${plural(handled, 'event')} of this range. ${USE_AGAIN}`]
 }
 
 /** If none of the IDs is found, the report says so. @throws what the source throws */

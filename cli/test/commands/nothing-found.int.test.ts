@@ -103,7 +103,10 @@ it.each([
   ['redrive --all --yes --stack Stock', /^No dead events\./],
   ['drop --all --dry-run --stack Stock', /^No dead events\./],
   ['redrive --type Plaecd --yes --stack Stock', /^No dead events\./],
-  ['redrive --all --consumer Shipping --yes --stack Shop', /^Found no dead letters of Shipping/],
+  [
+    'redrive --all --consumer Shipping --yes --stack Shop',
+    /^Found no dead letters of Shipping.*list --consumer Shipping --status retrying/,
+  ],
   ['drop --all --consumer Tracking --yes --stack Stock', /^Found no dead letters of Tracking/],
   ['recover Shipping --yes --stack Shop', /^Nothing was found.* of Shipping is empty/],
   ['list --status dead --stack Stock', /^No dead events\./],
@@ -128,6 +131,7 @@ it.each([
   ['replay --since 1h --to Shipping --yes --stack Stock', /Shipping/],
   ['redrive --all --consumer Shiping --yes --stack Shop', /no consumer Shiping/],
   [`show ${UNKNOWN_ID} --stack Stock`, RegExp(UNKNOWN_ID)],
+  [`show ${UNKNOWN_ID} --consumer Shipping --stack Shop`, /among the dead letters.*--status retrying/],
   ['skip Order/Shop --consumer Shipping --to 2 --yes --stack Stock', /no consumer Shipping/],
   ['recover Shiping --yes --stack Shop', /no consumer Shiping/],
   ['recover --from Shiping --yes --stack Shop', /Shiping/],
@@ -195,7 +199,10 @@ it('a run that finds everything handled is a plain success', async () => {
     last: 'Every published event is accounted for.',
   })
   const { code, text, last } = await outbox('replay --since 1h --to Shipping --yes --stack Shop')
-  expect({ code, last }).toEqual({ code: 0, last: 'Left out: 1 handled' })
+  expect({ code, last }).toEqual({
+    code: 0,
+    last: expect.stringMatching(/^Shipping has already handled 1 event/),
+  })
   expect(text).not.toContain('has no rule')
 })
 

@@ -431,7 +431,7 @@ describe('a failing command prints one line', () => {
     const { code, error } = await runSignedIn(['status', '--stack', 'Shop'], 'Shop/Outbox/Relay')
     expect(code).toBe(1)
     expect(error).toMatch(
-      /^User: arn:aws:sts::\d+:assumed-role\/\S+ is not authorized to perform: cloudformation:ListStackResources .*: add the permission to your role\. If the outbox is in a nested stack, name that one with --stack\n$/,
+      /^User: arn:aws:sts::\d+:assumed-role\/\S+ is not authorized to perform: cloudformation:ListStackResources .*: add the permission to your role\. A misspelt stack is denied too\. If the outbox is in a nested stack, name that one with --stack\n$/,
     )
   })
 

@@ -27,6 +27,7 @@ describe('a replay to one consumer', () => {
       const { code, out, error } = await replay(`--to ${name} ${flags}`)
       expect(code, flags).toBe(1)
       expect(error).toMatch(RegExp(`${name} has already handled every event that you named.*--again`))
+      expect(error.match(/--again/g)).toHaveLength(1)
       expect(out).not.toContain('1 sent')
     }
   })
@@ -65,7 +66,9 @@ describe('a replay to one consumer', () => {
     expect(await replay('--to Books --since 1h')).toMatchObject({
       code: 0,
       out: expect.stringMatching(/done: 0 sent.*\nLeft out: \d+ handled/),
+      error: expect.stringContaining('use --again'),
     })
+    expect((await replay('--to Books --since 1h --dry-run')).error).toContain('use --again')
   })
 
   it('runs a handled event again without an inbox, but not under other `effects`', async () => {

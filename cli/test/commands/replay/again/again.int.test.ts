@@ -57,6 +57,7 @@ it('runs what was handled in the range, whenever it was written, and only once h
     code: 0,
     sent: 0,
     leftOut: { ranAgain: 3 },
+    error: expect.stringMatching(/second run was wrong too.*--since that is later than its first run/),
   })
   // Mail ignores replays, so these calls also show that a second run is none.
   expect(calls('Mail', ...chosen, ...others)).toEqual([2, 2, 2, 1, 1])
