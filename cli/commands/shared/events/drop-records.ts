@@ -43,7 +43,7 @@ export function isTimerDrop({ reason, messageId }: DropRecord): boolean {
 /** The drop of a type gives up the timers that were written before it, whenever they are sent. */
 export function coversTimer(
   { eventType, droppedAt }: DropRecord,
-  { type, writtenAt }: { readonly type: string; readonly writtenAt: number },
+  { type, writtenAt }: { readonly type?: string; readonly writtenAt: number },
 ): boolean {
   return type === eventType && writtenAt <= Date.parse(droppedAt)
 }
