@@ -198,11 +198,12 @@ it('a run that finds everything handled is a plain success', async () => {
     code: 0,
     last: 'Every published event is accounted for.',
   })
-  const { code, text, last } = await outbox('replay --since 1h --to Shipping --yes --stack Shop')
-  expect({ code, last }).toEqual({
-    code: 0,
-    last: expect.stringMatching(/^Shipping has already handled 1 event/),
-  })
+  const { code, text } = await outbox('replay --since 1h --to Shipping --yes --stack Shop')
+  expect(code).toBe(0)
+  expect(text.split('\n').slice(-2)).toEqual([
+    'Left out: 1 handled',
+    'Shipping has already handled 1 event of this range. To run its handler once more, use --again: see docs/replay.md#run-a-handler-again',
+  ])
   expect(text).not.toContain('has no rule')
 })
 
