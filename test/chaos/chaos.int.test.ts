@@ -129,7 +129,7 @@ describe('a chaos run', () => {
       '--only handlers --bus custom --events 16 --kills 3 --seed 2 --json'.split(' '),
       { out: (line) => out.push(line), error: (line) => errors.push(line) },
     )
-    expect(errors.at(-1)).toMatch(/^The handlers' part took/)
+    expect(errors.at(-1), errors.join('\n')).toMatch(/^The handlers' part took/)
     const { committed, consumers, payments }: HandlersReport['result'] = JSON.parse(out.join('')).handlers
     const results = Object.values(consumers)
     expect([committed, ...results.map(({ handled, dead }) => handled + dead)]).toEqual(Array(6).fill(16))

@@ -114,10 +114,10 @@ function checkConsumer(
     if (handled.has(eventId)) repeats.push(eventId)
     handled.add(eventId)
   }
-  const deadLettered = new Set(letters.map(({ eventId }) => eventId))
+  const deathReasons = new Map(letters.map(({ eventId, reason }) => [eventId, reason ?? 'no reason']))
   const unhandled = [...committed.keys()].filter((eventId) => !handled.has(eventId))
-  const dead = unhandled.filter((eventId) => deadLettered.has(eventId))
-  const lost = unhandled.filter((eventId) => !deadLettered.has(eventId))
+  const dead = unhandled.filter((eventId) => deathReasons.has(eventId))
+  const lost = unhandled.filter((eventId) => !deathReasons.has(eventId))
   const earlier = earlierEvents(committed)
   // Without this rule, a consumer that made every event a dead letter would pass.
   const mayStayDead = (eventId: string): boolean =>
@@ -136,7 +136,9 @@ function checkConsumer(
     'took effect out of order': reordered,
     'took effect without being committed': [...handled].filter((eventId) => !committed.has(eventId)),
     'took effect although its handler failed': [...handled].filter((eventId) => alwaysFailing.has(eventId)),
-    'stayed dead after the repair and a redrive': dead.filter((eventId) => !mayStayDead(eventId)),
+    'stayed dead after the repair and a redrive': dead
+      .filter((eventId) => !mayStayDead(eventId))
+      .map((eventId) => `${eventId} (${deathReasons.get(eventId)})`),
     'died without a reason': lettersWhere(({ reason }) => reason === undefined),
     'became a dead letter with changed content': lettersWhere(({ eventId, body }) => {
       const event = committed.get(eventId)

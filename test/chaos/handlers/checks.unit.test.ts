@@ -99,7 +99,7 @@ describe('checkHandlers', () => {
       'a dead letter of an event that could have succeeded',
       'Standard',
       { ...effectsOfA('a1'), alwaysFailing, letters: [letter('a2'), letter('a3')] },
-      'stayed dead after the repair and a redrive: a3',
+      'stayed dead after the repair and a redrive: a3 (Rejected)',
     ],
     [
       'a dead letter without a reason',
